@@ -218,6 +218,7 @@ export function createOperations(options: OperationsOptions) {
               decryption,
             ),
             plan,
+            options,
             context,
           ),
         );

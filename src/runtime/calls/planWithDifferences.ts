@@ -9,12 +9,16 @@ import {
   unloadableSafetyLines,
 } from '../../core/operations/restore/unloadableSafety';
 import type { StoredSource } from '../../core/operations/storedSource';
+import { isNewerThanRestoreLine } from '../../core/operations/undo/newerThanRestore';
 import { isDamageCode } from '../../core/operations/verifySource';
 import { isOmittedLine, omittedLines } from '../../core/contents/omittedObjects';
 import type { RestorePlan } from '../../core/model/plan';
+import { isActiveChange } from '../../core/model/restoreChoices';
 import { type ClusterDependencies, isItemised, type RunContext } from '../../core/ports';
 import type { ClusterIndex } from '../indexing/clusterIndex';
 import { isVerified } from '../../core/backups/policyBackup';
+import type { OperationsOptions } from '../messages/workerMessages';
+import { goingBackLines } from './goingBackLines';
 import { SourceComparison } from './sourceComparison';
 
 /** Reading a larger backup only to compare with it would keep the user waiting. */
@@ -28,6 +32,7 @@ export async function planWithDifferences(
   source: StoredSource,
   deps: ClusterDependencies,
   options: PlanOptions,
+  folders: Pick<OperationsOptions, 'state'>,
   context: RunContext,
 ): Promise<RestorePlan> {
   const { adapter, format } = deps;
@@ -36,13 +41,17 @@ export async function planWithDifferences(
   if (known !== undefined || isItemised(adapter, choices) || format.walker === undefined) {
     const plan = await planRestore(source, deps, options, context);
     const { differences, differingPaths, comparedWith } = known ?? {};
-    const safetyLines = known?.items.filter(
-      (line) => isUnloadableSafetyLine(line) || isOmittedLine(line),
+    const knownLines = known?.items.filter(
+      (line) => isUnloadableSafetyLine(line) || isOmittedLine(line) || isNewerThanRestoreLine(line),
     );
-    const knownLines = plan.changes ? [] : (safetyLines ?? []);
+    const written = plan.changes?.filter(isActiveChange).map(({ id }) => id);
+    const firstLines =
+      written === undefined
+        ? (knownLines ?? [])
+        : await goingBackLines(source, written, deps, folders, context);
     return {
       ...plan,
-      items: [...knownLines, ...plan.items],
+      items: [...firstLines, ...plan.items],
       ...(differences && { differences }),
       ...(differingPaths && { differingPaths }),
       ...(comparedWith && { comparedWith }),
@@ -60,9 +69,11 @@ export async function planWithDifferences(
   const differences = await comparison.differencesFrom(index, newest?.id);
   throwIfCancelled(context.signal);
   const { liveGaps } = comparison;
+  const differing = (differences ?? []).map(({ path }) => path);
   const items = [
     ...unloadableSafetyLines(liveGaps, deps),
     ...omittedLines(liveGaps),
+    ...(await goingBackLines(source, differing, deps, folders, context)),
     ...plan.items,
   ];
   if (differences === undefined) return { ...plan, items };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -503,23 +503,37 @@ describe('Consul: undo', function () {
     assert.deepEqual(await valuesBelow('private/'), { 'private/later': 'kept' });
   });
 
-  it('names the keys that were written after a restore, before it goes back', async () => {
-    const at = new CliWorkspace(join(folders.folder, 'written-later'), cli.env);
-    await at.configure({ prod });
-    for (const key of ['later/a', 'later/b']) await set(key, 'old');
-    await at.json(['create', 'prod']);
-    await send('DELETE', '/v1/kv/later/?recurse');
-    const restored = await at.json(['restore', 'prod', '--only', 'kv/later/', '--yes']);
-    const { safetyBackup } = restored as { safetyBackup: string };
-    const namedKeys = async () => {
-      const shown = await at.json(['restore', safetyBackup, '--go-back', '--dry-run']);
-      const { items } = (shown as { plan: { items: { code: string; detail?: string }[] } }).plan;
-      return items.find(({ code }) => code === 'core.undoNewer')?.detail?.match(/kv\/later\/\w/g);
-    };
-    assert.equal(await namedKeys(), undefined);
-    await set('later/a', 'written later');
-    assert.deepEqual(await namedKeys(), ['kv/later/a']);
-  });
+  for (const restore of ['created keys', 'replaced keys', 'replaced everything'] as const) {
+    it(`names the keys that were written after a restore that ${restore}, before it goes back`, async () => {
+      const at = new CliWorkspace(join(folders.folder, `written-later ${restore}`), cli.env);
+      await at.configure({ prod });
+      const keys = ['later/a', 'later/b'];
+      for (const key of keys) await set(key, 'old');
+      const { backup } = outputSchemas.create.parse(await at.json(['create', 'prod']));
+      if (restore === 'created keys') await send('DELETE', '/v1/kv/later/?recurse');
+      else for (const key of keys) await set(key, 'new');
+      const only = restore === 'replaced everything' ? [] : ['--only', 'kv/later/'];
+      const restored = await at.json(['restore', 'prod', ...only, '--yes']);
+      const { safetyBackup } = restored as { safetyBackup: string };
+      /** Undefined if the plan has no such warning. */
+      const namedKeys = async () => {
+        const shown = await at.json(['restore', safetyBackup, '--go-back', '--dry-run']);
+        const { items } = (shown as { plan: Pick<UndoPlan, 'items'> }).plan;
+        const line = items.find(({ code }) => code === 'core.undoNewer');
+        return line && (line.detail?.match(/kv\/later\/\w/g) ?? []);
+      };
+      assert.equal(await namedKeys(), undefined);
+      await set('later/a', 'written later');
+      assert.deepEqual(await namedKeys(), ['kv/later/a']);
+
+      // Without the restored backup, it is not known which keys are newer.
+      const files = await readdir(at.folder, { recursive: true });
+      const ofBackup = files.filter((file) => file.includes(backup.manifest.file));
+      assert.notEqual(ofBackup.length, 0);
+      for (const file of ofBackup) await rm(join(at.folder, file));
+      assert.deepEqual(await namedKeys(), []);
+    });
+  }
 
   it('encrypts its safety backups on a machine without encryption, as a restore does', async () => {
     const at = new CliWorkspace(join(folders.folder, 'new-machine'), cli.env);

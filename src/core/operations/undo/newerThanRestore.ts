@@ -1,50 +1,58 @@
-// Going back from a restore is an undo until now, which has no later backup that would show conflicts.
+// Going back from a restore is an undo until now, or a restore of the safety backup. Neither has a later backup that
+// would show conflicts, so both compare the cluster with the backup that was restored.
 import { truncatedListText } from '../../../text/figures';
 import { throwIfCancelled } from '../../errors';
-import type { UndoChange } from '../../model/changeTypes';
 import type { Manifest } from '../../model/model';
 import type { PlanLine } from '../../model/plan';
 import { warning } from '../../model/planLines';
-import { isActiveChange } from '../../model/restoreChoices';
 import type { ClusterDependencies, Contents, RunContext } from '../../ports';
 import { readRevert } from '../restore/revertRecord';
-import { areSame, type Comparison } from './threeVersions';
+import { areSame } from './threeVersions';
 
 const CODE = 'core.undoNewer';
 
+export const isNewerThanRestoreLine = ({ code }: PlanLine): boolean => code === CODE;
+
 interface GoingBack {
-  /** Of the backup that the undo goes back to. Only the safety backup of a restore has `revert`. */
+  /** Of the backup that the plan goes back to. Only the safety backup of a restore has `revert`. */
   manifest: Manifest | undefined;
-  changes: readonly UndoChange[];
-  comparison: Comparison;
+  /** The objects that the plan writes or deletes. */
+  paths: readonly string[];
+  readCluster: () => Promise<Contents>;
   openBackup: (id: string) => Promise<Contents>;
 }
 
 /** Warns of the objects that no longer have the values that the restore gave them. */
 export async function newerThanRestoreLine(
-  { manifest, changes, comparison: { undoer, now }, openBackup }: GoingBack,
-  { encryptor, decryption }: ClusterDependencies,
+  { manifest, paths, readCluster, openBackup }: GoingBack,
+  { name, adapter, definition, encryptor, decryption }: ClusterDependencies,
   { signal }: RunContext,
 ): Promise<PlanLine | undefined> {
-  const paths = changes.filter(isActiveChange).map(({ path }) => path);
-  if (manifest?.revert === undefined || undoer.restoresExactly !== true || paths.length === 0)
-    return undefined;
+  const { undo } = definition.capabilities;
+  const isGoingBack = manifest?.revert !== undefined && manifest.cluster === name;
+  if (!isGoingBack || undo === undefined || paths.length === 0) return undefined;
+  const undoer = await undo.undoer(adapter.connections);
+  if (undoer.restoresExactly !== true) return undefined;
+
+  // A failure must not keep the user from going back.
+  const ignoreFailure = () => throwIfCancelled(signal);
   const record = await readRevert(manifest, encryptor, decryption);
   const restored =
     record?.restored === undefined
       ? undefined
-      : await openBackup(record.restored).catch(() => throwIfCancelled(signal));
-  if (restored === undefined) {
-    return warning(
-      CODE,
-      'Values that were written after the restore are lost too',
-      "It is not known whether there are any, because the restored backup can't be read here. Check the objects first.",
-    );
-  }
+      : await openBackup(record.restored).catch(ignoreFailure);
+  if (restored === undefined) return notKnownLine("the restored backup can't be read here");
+  const now = await readCluster().catch(ignoreFailure);
+  if (now === undefined) return notKnownLine("the contents of the cluster can't be read");
+
   const written = new Set(record?.paths ?? paths);
   const newer: string[] = [];
-  for (const path of paths) {
-    if (written.has(path) && !(await areSame(undoer, now.find(path), restored.find(path))))
+  for (const path of paths.filter((planned) => written.has(planned))) {
+    const current = now.find(path);
+    const asRestored = restored.find(path);
+    // `undoer` can't compare other kinds, and the cluster changes some of them by itself, such as health checks.
+    const kind = (current ?? asRestored)?.kind ?? '';
+    if (undo.kinds.includes(kind) && !(await areSame(undoer, current, asRestored)))
       newer.push(path);
   }
   if (newer.length === 0) return undefined;
@@ -53,5 +61,13 @@ export async function newerThanRestoreLine(
     'Going back also discards changes that are newer than the restore',
     `Changed after the restore: ${truncatedListText(newer)}. If you still need these values, copy them first.`,
     { prominent: true },
+  );
+}
+
+function notKnownLine(reason: string): PlanLine {
+  return warning(
+    CODE,
+    'Values that were written after the restore are lost too',
+    `It is not known whether there are any, because ${reason}. Check the objects first.`,
   );
 }

@@ -83,8 +83,12 @@ export async function planUndo(
   });
   const other = [from, to].map(clusterOf).find((name) => name !== undefined && name !== deps.name);
   const noRoom = safetyBackup ? await unwritableBackupFolderWarning(deps) : undefined;
-  const openBackup = (id: string) => sources.openBackup(id, context);
-  const goingBack = { manifest: from.manifest, changes, comparison, openBackup };
+  const goingBack = {
+    manifest: from.manifest,
+    paths: changes.filter(isActiveChange).map(({ path }) => path),
+    readCluster: () => Promise.resolve(comparison.now),
+    openBackup: (id: string) => sources.openBackup(id, context),
+  };
   const items = applicableLines(
     to === undefined && (await newerThanRestoreLine(goingBack, deps, context)),
     swapped &&
