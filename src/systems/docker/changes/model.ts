@@ -103,14 +103,24 @@ export interface LiveVolume {
   path: string;
 }
 
+/** What keeps the tasks of a service from running. */
+export interface TaskTrouble {
+  /** Why a task gets no node. */
+  pending: string | undefined;
+  /** Why a node refuses a task. */
+  rejection: string | undefined;
+  /** A task has failed, and its successor has not run for long. Only `watchStarts` can tell whether it recovers. */
+  hasCrashed: boolean;
+}
+
 /** Facts about the target that take extra requests to find out. */
 export interface TargetFacts {
   /** `stored`: no engine has the image, but the backup does. */
   images: ReadonlyMap<string, 'found' | 'missing' | 'stored' | 'unknown'>;
   /** The nodes that get an image of services from the backup, by the image's name. */
   imageLoads?: ReadonlyMap<string, readonly string[]>;
-  /** Why the tasks of services that match the backup are rejected, by the services' IDs in the backup. */
-  rejections?: ReadonlyMap<string, string>;
+  /** For the selected services that match the backup, by their IDs in the backup. */
+  troubles?: ReadonlyMap<string, TaskTrouble>;
   /** Where the images of containers come from, by the containers' IDs. `images` is about those of services. */
   containerImages?: ReadonlyMap<string, ImageLocation>;
   /**

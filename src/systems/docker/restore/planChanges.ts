@@ -44,7 +44,8 @@ import { unnamedVolumesByService } from '../changes/unnamed';
 import { VolumeRecords, compareVolumes } from './volumes/volumeState';
 import { findImages } from '../changes/images/findImages';
 import { nodesToLoad } from '../changes/images/nodesToLoad';
-import { findRejections, rejectionNotices } from '../swarm/restore/rejectedServices';
+import { findTroubles } from '../swarm/restore/matchingServices';
+import { notWorkingNotices } from './places/notWorkingNotices';
 import { locateImages } from '../changes/images/locateImage';
 import { assertDataPresent, withRefusedDevices } from './plan/neededData';
 import { openSavedBackup, type SavedBackup } from '../data/incremental/restore/walkBackup';
@@ -131,7 +132,7 @@ async function planSelection(
     ...projectNotices(changes, emptyPlanning(input)),
     ...splitDataNotices(changes, emptyPlanning(input)),
     ...keptServiceNotices(changes, emptyPlanning(input)),
-    ...rejectionNotices(changes, input.facts),
+    ...(await notWorkingNotices(swarm, { changes, data, facts: input.facts }, context)),
     ...readerNotices(changes, input),
     ...lostTimeNotices(changes, source.contents),
     ...moveBlockers(saved, request.choices),
@@ -186,9 +187,9 @@ async function buildPlan(
   input = withNamedVolumes(input, contents);
   const second = planObjects({ ...input, facts: { ...input.facts, contents } });
   const definitions = new Map(source.definitions.map((one) => [one.id, one]));
-  const rejections = await findRejections(second, live, context.signal);
+  const troubles = await findTroubles(second, live, context);
   const needingImages = second.filter(
-    (change) => isActiveChange(change) || rejections.has(change.id),
+    (change) => isActiveChange(change) || troubles.get(change.id)?.rejection !== undefined,
   );
   const images = needingImages.flatMap(({ id, kind }) => {
     const definition = definitions.get(id);
@@ -211,7 +212,7 @@ async function buildPlan(
   const facts = {
     images: new Map([...found, ...loaded.map((name) => [name, 'stored'] as const)]),
     imageLoads,
-    rejections,
+    troubles,
     containerImages,
     contents,
     folders,

@@ -6,7 +6,9 @@ import { serviceStatesSchema } from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import { listTasks } from '../../inventory/volumes';
 import { keptServices, localMountsOf, type LocalMount } from '../../swarm/restore/localData';
-import { dataProblem, pendingProblem, rejectionProblem } from '../../swarm/restore/taskProblems';
+import { isMatchingService } from '../../swarm/restore/matchingServices';
+import { dataProblem } from '../../swarm/restore/taskProblems';
+import { taskTrouble } from '../../swarm/restore/taskTrouble';
 import type { RunState } from './runState';
 
 /** The time that services get to start before the restore ends. */
@@ -17,20 +19,26 @@ interface WatchedService {
   /** The result that reports on it. */
   resultId: string;
   mounts: LocalMount[];
-  /** How far its tasks are expected to get. `watchStarts` waits for the start of a service that was kept. */
-  goal: 'pending' | 'assigned' | 'running';
+  /**
+   * How far its tasks are expected to get. `watchStarts` waits for the start of a service that was kept. `untroubled` is
+   * for a service that the restore has not touched: it may be starting, or have completed.
+   */
+  goal: 'pending' | 'assigned' | 'running' | 'untroubled';
+  /** It is selected, and already matched the backup. */
+  matchesBackup?: boolean;
 }
 
 type Tasks = Awaited<ReturnType<typeof listTasks>>;
 
 /**
- * Waits briefly for the services that were restored or got data. Reports how many tasks run, and their problems.
+ * Waits briefly for the services that were restored, got data, or already matched the backup. Reports how many tasks
+ * run, and their problems.
  *
  * @returns the names of the services with a problem
  */
 export async function reportTasks(run: RunState): Promise<string[]> {
   const { live, results, request } = run;
-  const { signal, progress } = run.context;
+  const { signal, progress, clock } = run.context;
   const manager = live.reached.manager?.engine;
   // Nothing runs in a rehearsal.
   if (manager === undefined || answeredYes(request.choices, WITHOUT_CONTAINERS)) return [];
@@ -49,7 +57,7 @@ export async function reportTasks(run: RunState): Promise<string[]> {
     states = watched.map((service) => {
       const found = listed.find(({ Spec }) => Spec.Name === service.name);
       const own = tasks.filter(({ ServiceID }) => ServiceID === textAt(found, 'ID'));
-      return stateOf(service, own, found?.ServiceStatus?.DesiredTasks, nodes);
+      return stateOf(service, own, found?.ServiceStatus?.DesiredTasks, nodes, clock.now());
     });
     const done = states.filter(({ isSettled }) => isSettled).length;
     const phase = `Waiting for services: ${done} of ${states.length} running`;
@@ -77,13 +85,25 @@ function watchedServices(run: RunState): WatchedService[] {
       mounts: localMountsOf(run.definition(id), planning),
       goal: goalAfter(code),
     }));
+  const matching = run.request.changes.filter(isMatchingService);
+  const matchingNames = new Set(matching.map(({ name, target }) => target ?? name));
   const kept = keptServices(done, planning).map(({ service, changeId }): WatchedService => ({
     name: service.name,
     resultId: results.has(service.id) ? service.id : changeId,
     mounts: localMountsOf(service, planning),
     goal: 'assigned',
+    matchesBackup: matchingNames.has(service.name),
   }));
-  return [...restored, ...kept];
+  const untouched = matching
+    .map(({ id, name, target }): WatchedService => ({
+      name: target ?? name,
+      resultId: id,
+      mounts: [],
+      goal: 'untroubled',
+      matchesBackup: true,
+    }))
+    .filter(({ name }) => !kept.some((service) => service.name === name));
+  return [...restored, ...kept, ...untouched];
 }
 
 /** @param code the blocker that the user has accepted */
@@ -98,15 +118,17 @@ function stateOf(
   tasks: Tasks,
   reported: number | undefined,
   nodes: readonly TargetNode[],
+  now: Date,
 ) {
   const current = tasks.filter(({ DesiredState }) => DesiredState !== 'remove');
   const wanted = current.filter(({ DesiredState }) => DesiredState !== 'shutdown');
   const desired = reported ?? wanted.length;
   const running = wanted.filter(({ Status }) => Status?.State === 'running').length;
-  const hasStalled = service.goal === 'running' && running < desired;
-  const rejection = hasStalled ? rejectionProblem(current) : undefined;
+  const trouble = taskTrouble(tasks, desired, now);
+  const mustStart = service.goal === 'running' || service.matchesBackup;
+  const rejection = mustStart ? trouble.rejection : undefined;
   const [missedData] = service.mounts.flatMap((mount) => dataProblem(wanted, mount, nodes) ?? []);
-  const problem = pendingProblem(wanted) ?? missedData ?? rejection;
+  const problem = trouble.pending ?? missedData ?? rejection;
   const isScheduled =
     current.length >= desired &&
     wanted.every((task) => task.NodeID || textAt(task, 'Status', 'Err'));
@@ -114,6 +136,7 @@ function stateOf(
     pending: isScheduled,
     assigned: isScheduled && problem === undefined,
     running: running >= desired && problem === undefined,
+    untroubled: problem === undefined,
   };
   return { ...service, running, desired, problem, isSettled: goals[service.goal] };
 }

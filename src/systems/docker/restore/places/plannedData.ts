@@ -15,6 +15,7 @@ import { liveMembers } from '../../compose/projects/members';
 import { savedFolderOf } from '../../changes/savedFolder';
 import { isAbandoned, movesFor } from '../../swarm/restore/abandonedPlaces';
 import { serviceUser } from '../../swarm/restore/holdServices';
+import { isMatchingService } from '../../swarm/restore/matchingServices';
 import { sortByDependencies } from '../../objects/containers/order';
 import { placeIdOf, placesNeededBy, placesUsedBy } from '../../changes/placeIds';
 import { valueAt } from '../../../shared/jsonValues';
@@ -66,6 +67,10 @@ function expectedPrograms(
     ({ supersedes = '' }) => movesFor(supersedes, changes, planning) ?? [],
   );
   for (const { service } of moves) mustRun[service.id] = !isJob(service);
+  for (const { id, name, target } of changes.filter(isMatchingService)) {
+    const hasCrashed = planning.facts.troubles?.get(id)?.hasCrashed;
+    if (hasCrashed) mustRun[definitionId('service', target ?? name)] = true;
+  }
   for (const saved of planning.source.definitions) {
     const change = active.get(saved.id);
     if (saved.kind === 'service' && change)

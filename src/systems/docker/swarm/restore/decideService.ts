@@ -87,7 +87,8 @@ export function decideService(definition: Definition, planning: Planning): Objec
         serviceRules(definition, planning).differences(live, false).length === 0),
     create,
   });
-  const isRejected = decision.action === 'leave' && planning.facts.rejections?.has(definition.id);
+  const rejection = planning.facts.troubles?.get(definition.id)?.rejection;
+  const isRejected = decision.action === 'leave' && rejection !== undefined;
   if (!isRejected || loadNote === undefined) return decision;
   // Images are loaded only for services that are written. Its settings already match, so nothing is lost.
   const creation = create(decision.target ?? definition.name);
