@@ -15,6 +15,9 @@ import { discardTypedInput } from './prompt';
 import { askChoice, askYesOrNo, ONLY_YES_AGREES, show } from './questions';
 import { tableWays } from './tableConflicts';
 
+const MATCHING_DATA_NOTE =
+  'If a program must stop for that, its other volumes and folders are replaced too.';
+
 /**
  * Asks a plan's questions, and whether to accept its blockers and to replace its conflicts. Plans again after each
  * answer. "No" leaves the plan as it would be in a script.
@@ -83,8 +86,17 @@ async function askNextDecision(
   const lost = lostNodeConflicts(plan.changes, decided);
   const text = `The cluster has another version of ${counted(ids.length, 'object')}: ${truncatedListText(lost?.paths ?? ids, 10)}.`;
   const question = `Replace what differs${lost ? ` on ${lost.nodes}` : ''}? You see the plan first.`;
-  if (!(await agreesAfterReading(cli, text, question))) return undefined;
+  const note = !lost && hasMatchingData(plan) ? `\n${MATCHING_DATA_NOTE}` : '';
+  if (!(await agreesAfterReading(cli, text + note, question))) return undefined;
   return lost ? { conflicts: lost.conflicts } : { conflict: 'replace' };
+}
+
+/** The policy `replace` can overwrite such data although it is no conflict. Policies for single conflicts can't. */
+function hasMatchingData({ changes = [] }: DecidablePlan): boolean {
+  return changes.some(
+    ({ kind, chosen, action }) =>
+      chosen && action === 'leave' && (kind === 'volume' || kind === 'folder'),
+  );
 }
 
 /** Prints `text` even with --quiet, and ignores what the user typed before they could read it. */

@@ -238,6 +238,14 @@ describe('a restore of selected objects on the command line', () => {
     assert.doesNotMatch(outcome.err, /everything in/i);
   });
 
+  it('says before the question about conflicts that volumes which match may be replaced too', async () => {
+    const textWith = async (changes: PlannedChange[]) =>
+      (await run(to, world({ typed: 'no\nprod' }, itemised({ changes })))).err;
+    const matching = change('volume/node1/logs', { action: 'leave' });
+    assert.match(await textWith([...CHANGES, matching]), /replaced\s+too[^]*Replace what differs/);
+    assert.doesNotMatch(await textWith(CHANGES), /replaced\s+too/);
+  });
+
   it('sends the plan that was shown, reports each result, and warns about skipped objects', async () => {
     const outcome = await run([...to, '--yes'], world());
     assert.equal(outcome.code, 0);
