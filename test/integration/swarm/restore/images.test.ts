@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../programs/folders';
 import { waitFor } from '../../../programs/wait';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
 import { outputSchemas } from '../../cli/support/outputSchemas';
-import { createService } from '../support/adapterFixture';
+import { countRunningTasks, createService } from '../support/adapterFixture';
 
 const IMAGE = 'shell:1';
 
@@ -113,5 +113,23 @@ describe('Docker Swarm: a restore of an image that only some nodes lack @repeata
     const { code, out, err } = await at.run(['restore', id, '--yes', '--json']);
     assert.equal(code, 4, out + err);
     assert.match(out, /"core\.notWorking"/);
+  });
+
+  it('names the answer that loads the image of a service with a digest', async () => {
+    await manager.importBusybox('pinned:1');
+    const options = ['--detach', '--no-resolve-image', '--name=pinned', '--stop-grace-period=1s'];
+    const image = `pinned:1@sha256:${'a'.repeat(64)}`;
+    await manager.docker('service', 'create', ...options, image, 'sleep', '100000');
+    const made = await at.run(['backup', 'prod', '--json']);
+    const { id } = outputSchemas.create.parse(JSON.parse(made.out)).backup.manifest;
+    await manager.docker('service', 'rm', 'pinned');
+    await manager.docker('rmi', 'pinned:1');
+    const args = ['restore', id, '--only', 'service/pinned', '--yes', '--json'];
+    const blocked = await at.run(args);
+    assert.match(blocked.out, /"imageMissing"/);
+    assert.match(blocked.out, /--answer stripDigest=yes/);
+    const { code, out, err } = await at.run([...args, '--answer', 'stripDigest=yes']);
+    assert.equal(code, 0, out + err);
+    assert.equal(await countRunningTasks(manager, 'pinned'), 1);
   });
 });

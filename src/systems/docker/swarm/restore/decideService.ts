@@ -163,7 +163,7 @@ function serviceBlockers(
     found.push({
       code: BLOCKER_CODES.imageMissing,
       acceptable: true,
-      reason: `The image ${image} is on no engine, and its registry does not provide it, so no task can start.`,
+      reason: `The image ${image} is on no engine, and its registry does not provide it, so no task can start.${storedTagAdvice(image, planning)}`,
     });
   }
   const gone = unmetConstraints(spec, planning);
@@ -175,6 +175,14 @@ function serviceBlockers(
     });
   }
   return found;
+}
+
+/** A backup stores the image of a service under its tag, which may refer to another image than the digest does. */
+function storedTagAdvice(image: string, { source }: Planning): string {
+  const tag = image.replace(/@.*$/, '');
+  const isStored = source.manifest.images?.some(({ name, id }) => name === tag && !id);
+  if (!isStored) return '';
+  return ` The backup contains ${tag}, without the digest. To run that image, restore with \`--answer stripDigest=yes\`.`;
 }
 
 /** Returns the image reference that the restored service will use. */
