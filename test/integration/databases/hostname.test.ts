@@ -21,6 +21,8 @@ describe('A busy MongoDB replica set under a generated host name', () => {
   it('accepts writes after a loss and in a newer container, and Compose recreates nothing', async () => {
     at = await DatabaseMachine.make('mongo:8');
     await at.machine.up('shop', SHOP);
+    // mongosh gives up at once while the server's port is closed.
+    await at.until(DB, `${CLIENT} --eval 'db.hello()'`);
     await at.exec(DB, `${CLIENT} --eval 'rs.initiate(); ${ADD_ORDER}'`);
     await at.machine.engine.docker(
       'exec',
