@@ -65,7 +65,9 @@ describe('Busy SQLite files in a Kubernetes pod @repeatable', function () {
 
   it('are listed as dumped', async () => {
     assert.match(await cli('databases', 'prod'), /SQLite .*dump .*volume\/notes\/app/);
-    assert.doesNotMatch(await inPod('ls', '/files'), /cluster-backup/);
+    // `ls` fails if the writer's journal vanishes while it lists the folder.
+    const files = await inPod('sh', '-c', 'echo /files/* /files/.*');
+    assert.doesNotMatch(files, /cluster-backup/);
   });
 
   it('come back with their transactions, without the newer log', async () => {
