@@ -123,6 +123,14 @@ export class Model {
     return files.some((file) => file.state === state && file.bytes === 'intact');
   }
 
+  /** Whether a manifest in the backup folder records a good copy of this state that its location has lost. */
+  hasGoneCopy(state: State | undefined): boolean {
+    if (state === undefined) return false;
+    const files = this.in(this.folder).filter((file) => file.state === state);
+    const recorded = files.flatMap(({ manifest }) => manifest.copies ?? []);
+    return recorded.some(({ at, damaged }) => !damaged && !this.hasIntactFile(state, at));
+  }
+
   acknowledge(): void {
     for (const { state, bytes } of this.in(this.folder))
       if (bytes === 'missing') state.hasVanished = true;

@@ -20,6 +20,10 @@ import type { CliWorkspace } from '../../cli/support/cliWorkspace';
 
 type Shown = Pick<VerdictReport, 'state' | 'backupId'>;
 
+interface ClustersDocument {
+  clusters: { name: string; verdict: Shown }[];
+}
+
 const { signal } = new AbortController();
 
 /** The command line in this process, because a trial runs hundreds of commands. */
@@ -57,29 +61,31 @@ export class Product {
     await (await cli.operations()).importFile({ backupFolder, cluster, path }, cli.context);
   }
 
-  /** Returns the verdict that each place shows for "prod". */
-  async verdicts(): Promise<Record<string, Shown>> {
-    const json = async <T>(...args: string[]) =>
-      JSON.parse((await this.run(...args, '--json')).out) as T;
-    const { clusters } = await json<{ clusters: { name: string; verdict: Shown }[] }>(
-      'clusters',
-      '--no-status',
-    );
-    const { checks } = await json<{ checks: { verdict?: Shown }[] }>('doctor');
+  /** Returns the verdicts for "prod" that follow from the records, without a look at the copies. */
+  async recordedVerdicts(): Promise<Record<string, Shown>> {
+    const { clusters } = await this.json<ClustersDocument>('clusters', '--no-status');
     const sheet = await this.succeed('sheet', 'prod');
-    const all = {
+    return statesAndBackups({
       clusters: clusters.find(({ name }) => name === 'prod')?.verdict,
-      doctor: checks.find(({ verdict }) => verdict !== undefined)?.verdict,
       sheet: parseWords(/Verdict when this page was printed\W*(.*)/.exec(sheet)?.[1]),
       ...(await this.agentVerdicts()),
       ...(await this.editorVerdicts()),
-    };
-    return Object.fromEntries(
-      Object.entries(all).map(([place, shown = assert.fail(`${place} shows no verdict`)]) => [
-        place,
-        { state: shown.state, ...(shown.backupId !== undefined && { backupId: shown.backupId }) },
-      ]),
-    );
+    });
+  }
+
+  /** Returns the verdicts for "prod" of the commands that also look whether its copies still exist. */
+  async liveVerdicts(): Promise<Record<string, Shown>> {
+    const { clusters } = await this.json<ClustersDocument>('status', 'prod');
+    const { checks } = await this.json<{ checks: { verdict?: Shown }[] }>('doctor');
+    return statesAndBackups({
+      status: clusters[0]?.verdict,
+      doctor: checks.find(({ verdict }) => verdict !== undefined)?.verdict,
+    });
+  }
+
+  private async json<T>(...args: string[]): Promise<T> {
+    const { out } = await this.run(...args, '--json');
+    return JSON.parse(out) as T;
   }
 
   /** The agent only looks, so that the trial decides when to prune and to copy. */
@@ -141,6 +147,15 @@ export class Product {
       cwd: this.at.folder,
     };
   }
+}
+
+function statesAndBackups(verdicts: Record<string, Shown | undefined>): Record<string, Shown> {
+  return Object.fromEntries(
+    Object.entries(verdicts).map(([source, shown = assert.fail(`${source} shows no verdict`)]) => [
+      source,
+      { state: shown.state, ...(shown.backupId !== undefined && { backupId: shown.backupId }) },
+    ]),
+  );
 }
 
 const WORDS = [

@@ -64,11 +64,14 @@ export class Trial {
   async check(): Promise<string> {
     await this.model.scan();
     const { verdict, state } = this.model.verdict();
-    const shown = await this.product.verdicts();
+    const shown = await this.product.recordedVerdicts();
     const [first] = Object.values(shown);
     for (const [place, one] of Object.entries(shown)) assert.deepEqual(one, first, place);
     const named = this.model.files.find(({ manifest }) => manifest.id === first?.backupId);
     assert.deepEqual([first?.state, named?.state], [verdict, state]);
+    const expectedLive = { ...first, ...(this.model.hasGoneCopy(state) && { state: 'atRisk' }) };
+    for (const [command, live] of Object.entries(await this.product.liveVerdicts()))
+      assert.deepEqual(live, expectedLive, command);
     await this.enter(undefined);
     const { code, err } = await this.product.run('restore', 'prod', '--yes', '--no-safety-backup');
     assert.equal(code === 0, state !== undefined, err);
