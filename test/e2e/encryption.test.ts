@@ -5,6 +5,7 @@ import { untilSaved } from '../support/editor/savedState';
 import { writeSampleBackup } from '../support/editor/folderBackups';
 import { keysContent, writeBackupOfDay } from '../support/snapshots/inBackupFolder';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
+import { untilWorkspaceShows } from '../support/editor/workspaceFolders';
 
 const VIEW = 'Clusters';
 const RESULTS = 'Search Results';
@@ -198,6 +199,7 @@ describe('A person who encrypts the backups of an existing cluster @repeatable',
     await workbench.pick(/3 Mar 2026 23:59:59 UTC.*Uses the backup of 2 Mar/);
     await workbench.answerDialog('Reload This Window');
     await reloaded;
+    await untilWorkspaceShows(page, /^kv$/);
     await workbench.row('Files Explorer', /^prod at 2 Mar 2026 12:00:00 UTC/);
     await workbench.row('Files Explorer', /^kv/);
     const question = workbench.dialog();

@@ -7,6 +7,7 @@ import { plainEnvironment, startProcess } from '../programs/processes';
 import { waitFor } from '../programs/wait';
 import { isolatedEnvironment } from '../support/machines/isolation';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
+import { untilWorkspaceShows } from '../support/editor/workspaceFolders';
 
 const VIEW = 'Clusters';
 const RESULTS = 'Search Results';
@@ -225,13 +226,16 @@ describe('A person with a policy @repeatable', function () {
     const opened = window.context().waitForEvent('page');
     await workbench.answerDialog('Open in New Window');
     const other = await opened;
-    await other.getByRole('treeitem', { name: 'kv', exact: true }).waitFor({ timeout: 90_000 });
+    await untilWorkspaceShows(other, /^kv$/);
     await other.close();
 
     await workbench.runCommand('Cluster Backup: Open Cluster at a Time…');
     await workbench.pick(/newest/i);
+    const reloaded = window.waitForEvent('load');
     await workbench.answerDialog('Reload This Window');
+    await reloaded;
     // The window becomes a workspace and reloads, so the folder is read from its URI alone.
+    await untilWorkspaceShows(window, /^kv$/);
     await workbench.row(EXPLORER, /^prod at .* UTC/);
     await workbench.expand(EXPLORER, /^kv$/);
     const text = window.locator('.monaco-editor .view-lines');
