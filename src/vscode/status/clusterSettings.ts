@@ -1,4 +1,5 @@
 // The rows of a cluster's page: each setting with its value, and the buttons that change it.
+import { encryptsOnlyExports } from '../../core/config/encryptedFiles';
 import type { Hook } from '../../core/config/hooks';
 import { tellsSomebody } from '../../core/config/tellsSomebody';
 import { locationText } from '../../core/copies/copyAddress';
@@ -148,14 +149,17 @@ function copiesRow({ entry, state }: ShownCluster): SettingRow {
   };
 }
 
-function encryptionRow({ config: { encryption } }: ClusterEntry): SettingRow {
+function encryptionRow({ config: { encryption }, definition }: ClusterEntry): SettingRow {
   const name = 'Encryption';
+  const scope =
+    encryptsOnlyExports(definition.capabilities) &&
+    'This applies only to exports, not to the backups on the platform.';
   const encrypt: SettingButton = ['Encrypt Backups…', commands.encryptBackups];
   if (encryption === 'none')
     return {
       name,
       value: 'None',
-      details: [SETUP_REASONS.encryption],
+      details: [SETUP_REASONS.encryption, scope],
       tone: 'info',
       buttons: [encrypt],
     };
@@ -163,10 +167,11 @@ function encryptionRow({ config: { encryption } }: ClusterEntry): SettingRow {
     return {
       name,
       value: 'With a passphrase',
+      details: [scope],
       buttons: [['Change Passphrase…', commands.changePassphrase]],
     };
   const value = `With the public keys in ${counted(encryption.publicKeys.length, 'file')}`;
-  return { name, value, buttons: [encrypt] };
+  return { name, value, details: [scope], buttons: [encrypt] };
 }
 
 function alertsRow({ config: { policy = {} } }: ClusterEntry): SettingRow {

@@ -77,6 +77,17 @@ describe('The page of a cluster', () => {
     assert.match(rowsOf(entry).get('Protected')?.value ?? '', /Marathon/);
   });
 
+  it('does not call a platform’s backups encrypted if only its exports are', () => {
+    const encryption = { passphrase: { secret: 'prod' } };
+    const detailsOf = (system: string) => {
+      const row = rowsOf(sampleEntry(system, { encryption })).get('Encryption');
+      return applicableEntries(row?.details).join(' ');
+    };
+    assert.match(detailsOf('upsun'), /only to exports/);
+    assert.match(detailsOf('dcos'), /only to exports/);
+    assert.equal(detailsOf('consul'), '');
+  });
+
   it('has all problems, while the tree has only their cause', () => {
     const error = { code: 'http.refused', category: 'failed', message: 'No.', next: '' } as const;
     const entry: ClusterEntry = {
