@@ -3,7 +3,7 @@ import { applicableEntries, noticeText } from '../../core/model/sheet';
 import { planNotice, planNotices } from '../../sheets/planLines';
 import { counted } from '../../text/figures';
 import { type Decision, fitDialog } from '../ui/messages/dialog';
-import { editorAdvice } from '../ui/messages/errorMessage';
+import { editorLine } from '../ui/messages/editorLine';
 import { FIX_BUTTONS } from '../ui/messages/fixButtons';
 
 /** The button that starts the backup without its companion. */
@@ -27,7 +27,8 @@ export function backupWarningDialog(
   companion: string | undefined,
   undecidedCode?: string,
 ): Decision {
-  const notices = planNotices(items.filter(({ severity }) => severity !== 'blocker'));
+  const lines = items.filter(({ severity }) => severity !== 'blocker');
+  const notices = planNotices(lines.map(editorLine));
   const undecided = items.filter(({ code }) => code === undecidedCode).length;
   const warnings = notices.filter(({ tone, code }) => tone === 'warning' && code !== undecidedCode);
   return {
@@ -39,10 +40,8 @@ export function backupWarningDialog(
         ...warnings.map(({ tone, title }) => noticeText({ tone, title })),
       ],
       notices
-        .filter((one) => one.text !== undefined || !warnings.includes(one))
-        .map((one) =>
-          noticeText({ ...one, text: editorAdvice({ next: one.text, advice: one.advice }) }),
-        ),
+        .filter((notice) => notice.text !== undefined || !warnings.includes(notice))
+        .map((notice) => noticeText(notice)),
     ),
     buttons: applicableEntries([
       undecided > 0 && FIX_BUTTONS.chooseFolders.title,
@@ -59,5 +58,5 @@ export function initialProgressText(items: readonly PlanLine[]): string | undefi
 
 /** Formats a plan line as sentences: its title and its detail. */
 export function planLineText(line: PlanLine): string {
-  return noticeText(planNotice(line));
+  return noticeText(planNotice(editorLine(line)));
 }

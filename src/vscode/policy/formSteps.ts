@@ -12,6 +12,7 @@ import type { ClusterEntry } from '../store/clusterStore';
 import type { StatefulPage } from '../pages/statefulPage';
 import { dismiss, wasDismissed } from '../ui/dismissal';
 import type { DialogText } from '../ui/messages/dialog';
+import { editorLine } from '../ui/messages/editorLine';
 
 /** A change that is planned, but not saved. */
 export interface PlannedChange {
@@ -113,7 +114,8 @@ export abstract class FormSteps {
       saves && this.shown.review?.items.every(({ severity }) => severity === 'info') === true;
     await this.#runStep('planning', async () => {
       this.#change = await this.plan(edited, kind);
-      const { items, request, question } = this.#change;
+      const { request, question } = this.#change;
+      const items = this.#change.items.map(editorLine);
       const review = { kind, items, ...defined({ request }), asks: question !== undefined };
       this.page.update({ review: { ...review, number: ++this.#reviews } });
       if (!savesAtOnce()) await this.#showDiff();

@@ -11,6 +11,7 @@ import { exceptionText } from '../../sheets/restoreOutcome';
 import { systemById } from '../../systems/registry';
 import type { Services } from '../services';
 import { unlessDismissed } from '../ui/dismissal';
+import { editorLine } from '../ui/messages/editorLine';
 import { type AnySession, PlanSession, type Replan } from './planSession';
 import { pageTypes } from '../../ids';
 import { openPage } from '../ui/webviewPage';
@@ -180,8 +181,9 @@ function postPlan(key: string): void {
   const { shown } = page.session;
   page.panel.title = planPageTitle(shown);
   if (page.origin !== undefined) void savePlan(page.storage, key, { origin: page.origin, shown });
+  const items = shown.plan.items.map(editorLine);
   // The listings can have megabytes, and the keys of temporary files.
-  const plan = { ...shown.plan, listings: undefined };
+  const plan = { ...shown.plan, items, listings: undefined };
   void page.panel.webview.postMessage({ shown: { ...shown, plan } });
 }
 

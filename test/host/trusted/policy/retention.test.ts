@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
+import { advise, perCaller } from '../../../../src/core/advice';
 import { coreErrors } from '../../../../src/core/errors';
+import { blocker } from '../../../../src/core/model/planLines';
 import { type ClusterPanel, showPolicyForm } from '../../../../src/vscode/status/clusterPanel';
 import type { Services } from '../../../../src/vscode/services';
 import {
@@ -100,6 +102,14 @@ describe('A platform’s limits in the policy’s form @repeatable', () => {
     assert.equal(await showPolicyForm(mine, entry), panel);
     assert.equal(tabs().filter(({ label }) => label === `Cluster: ${name}`).length, 1);
     assert.deepEqual(methods(), ['retention', 'retention']);
+  });
+
+  it('advises in the editor’s words, not in those of the terminal', async () => {
+    const advice = advise`Use ${perCaller('--flag', 'the button')}.`;
+    plan = retentionPlan({ items: [blocker('upsun.retentionPinned', 'Blocked', advice)] });
+    const { panel } = await open();
+    await review(panel);
+    assert.equal(panel.shown.review?.items[0]?.detail, 'Use the button.');
   });
 
   it('shows the change in the diff editor, beside the page', async () => {

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { advise, perCaller } from '../../../../src/core/advice';
 import type { PlanLine } from '../../../../src/core/model/plan';
+import { blocker } from '../../../../src/core/model/planLines';
 import { hasWarnings } from '../../../../src/flows/backup/confirmBackup';
 import {
   backupWarningDialog,
@@ -40,6 +42,12 @@ describe('The texts before a backup', () => {
     assert.ok(hasWarnings([calm, stops]));
     assert.equal(initialProgressText([calm, stops]), 'The containers of UCP stop on manager1');
     assert.equal(initialProgressText([]), undefined);
+  });
+
+  it('advise in the editor’s words, not in those of the terminal', () => {
+    const advice = advise`Use ${perCaller('--flag', 'the button')}.`;
+    const blocked = blocker('core.otherRestore', 'Blocked', advice);
+    assert.equal(planLineText(blocked), 'Blocked. Use the button.');
   });
 
   it('keep the final punctuation of a title', () => {
