@@ -22,7 +22,7 @@ export function foundDatabasesTable(databases: readonly ListedDatabase[]): Table
       { title: 'Database' },
       { title: 'Backed up as' },
       { title: 'Container', dropOrder: 1 },
-      { title: 'Place' },
+      { title: 'Data in' },
     ],
     rows: databases.map(({ id, title, path, owner = '-', state }) => ({
       cells: [title, STATES[state] ?? state, owner, path === undefined ? id : `${id}/${path}`],

@@ -107,7 +107,7 @@ export class HeadReader {
     }
     if (definition === undefined) {
       throw snapshotErrors.badDefinition({
-        message: `${name} does not describe the object its place says.`,
+        message: `${name} does not describe the object that its path names.`,
       });
     }
     const counted = this.counts.get(member.of) ?? { count: 0, bytes: 0 };
@@ -154,7 +154,7 @@ function parseManifest(bytes: Buffer): SwarmManifest {
   const claim = (subject: string, folder: string, isExpectedFolder: boolean): void => {
     if (!isExpectedFolder || folders.has(folder)) {
       throw snapshotErrors.badManifest({
-        message: `manifest.json states ${subject} in a place that is not its own: ${JSON.stringify(folder)}.`,
+        message: `manifest.json states a wrong path for ${subject}: ${JSON.stringify(folder)}.`,
       });
     }
     folders.add(folder);
