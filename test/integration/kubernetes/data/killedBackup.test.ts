@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { watch } from 'node:fs';
+import { existsSync, watch } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
@@ -19,20 +19,22 @@ import {
 
 const NAME = 'killed-backup';
 const FIELDS = { ...ENCRYPTED, ...onlyNamespaces(NAME), incremental: true };
-/** The nth request of a kind, or the nth new file in a folder of the repository: first of the volume, then of the dump. */
-const STEPS = [
-  ...[
-    'POST jobs 1',
-    'waiting 1',
-    'exec 1',
-    'exec 2',
-    'exec 3',
-    'locks 1',
-    'index 1',
-    'snapshots 1',
-  ],
-  ...['DELETE jobs 1', 'exec 4', 'index 2', 'snapshots 2'],
+/** A step is the nth request of a kind, or the nth new file in a folder of the repository. */
+const DUMP_STEPS = ['exec 1', 'locks 1', 'index 1', 'snapshots 1'];
+const VOLUME_STEPS = [
+  'POST jobs 1',
+  'waiting 1',
+  'exec 2',
+  'exec 3',
+  'exec 4',
+  'locks 2',
+  'index 2',
+  'snapshots 2',
+  'DELETE jobs 1',
 ];
+const STEPS = [...DUMP_STEPS, ...VOLUME_STEPS];
+/** The mark of a restic on this machine, with its process ID. See `markProcess`. */
+const LOCAL_RESTIC_MARK = /^process\.\d+\.[0-9a-f]+\.(\d+)\.[0-9a-f]+$/;
 
 describe('A backup of Kubernetes claims that is killed', function () {
   this.timeout(1_800_000);
@@ -75,6 +77,19 @@ describe('A backup of Kubernetes claims that is killed', function () {
     await site.remove();
   });
 
+  async function isLocalResticRunning(): Promise<boolean> {
+    const marks = await readdir(join(repository, 'runs'));
+    const pids = marks.flatMap((mark) => LOCAL_RESTIC_MARK.exec(mark)?.[1] ?? []);
+    return pids.some((pid) => existsSync(`/proc/${pid}`));
+  }
+
+  async function untilLocalRestic(state: 'runs' | 'has ended'): Promise<void> {
+    const isReached = async () => (await isLocalResticRunning()) === (state === 'runs');
+    await waitFor(`a restic that ${state}`, async () => (await isReached()) || undefined, {
+      timeoutMs: 60_000,
+    });
+  }
+
   async function killAt(step: string): Promise<void> {
     await inFolder(disk, 'head -c 1M /dev/urandom > changing');
     const known = new Set(await readdir(repository, { recursive: true }));
@@ -82,11 +97,12 @@ describe('A backup of Kubernetes claims that is killed', function () {
     const seen: string[] = [];
     const reach = (kind: string) => {
       seen.push(kind);
-      return (
-        `${kind} ${seen.filter((one) => one === kind).length}` === step && child.kill('SIGKILL')
-      );
+      const count = seen.filter((seenKind) => seenKind === kind).length;
+      return `${kind} ${count}` === step && child.kill('SIGKILL');
     };
-    relay.before = ({ pathname, search }, { req: { method = '' } }) => {
+    relay.before = async ({ pathname, search }, { req: { method = '' } }) => {
+      // The dump starts together with its restic. Until that has a mark, its lock is deleted only after 30 minutes.
+      if (step === 'exec 1' && pathname.endsWith('/exec')) await untilLocalRestic('runs');
       const isKilled =
         (pathname.endsWith('/exec') && reach('exec')) ||
         (pathname.includes('/jobs') && reach(`${method} jobs`)) ||
@@ -104,6 +120,8 @@ describe('A backup of Kubernetes claims that is killed', function () {
     for (const watcher of watchers) watcher.close();
     relay.before = undefined;
     assert.equal(code, null, `${step}: ${err}`);
+    // The dump's restic outlives the killed run, and its lock must stay for that long.
+    await untilLocalRestic('has ended');
   }
 
   it('has one order of steps, because "parallel" is 1', () => {
@@ -131,7 +149,7 @@ describe('A backup of Kubernetes claims that is killed', function () {
   // It takes over two minutes.
   if (testsAllCrashes()) {
     it('loses its helper at the deadline without a next run, while a running backup keeps its own', async () => {
-      await killAt('locks 1');
+      await killAt('locks 2');
       assert.notEqual(await kubectl('get jobs -o name'), '');
       const claims = { startSeconds: 135, resources: { requests: { cpu: '9999' } } };
       const other = await KubernetesSite.make(cluster, { ...FIELDS, claims });
