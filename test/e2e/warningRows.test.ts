@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { LAST_SCHEDULED_FILE } from '../../src/backupFolder/names';
+import type { ScheduleRecord } from '../../src/core/model/scheduleRecord';
 import { startConsul, type RunningConsul } from '../programs/consul/server';
 import { temporaryFolder } from '../programs/folders';
 import { run } from '../programs/processes';
@@ -63,5 +65,39 @@ describe('A person whose backups and copies share a small disk @repeatable', fun
     await rm(filler);
     await page.getByRole('button', { name: 'Refresh' }).click();
     await row.waitFor({ state: 'detached' });
+  });
+
+  it('sees that the agent has failed its test, with the cause and the next step', async () => {
+    const at = new Date().toISOString();
+    const problem = {
+      what: 'secrets',
+      message: 'The environment variable CONSUL_HTTP_TOKEN is not set.',
+      next: 'Update the secrets of the agent.',
+    };
+    const record: ScheduleRecord = {
+      at,
+      since: at,
+      version: '1.0.0',
+      node: process.version,
+      user: 'backup',
+      groups: [],
+      settings: '',
+      result: 'failed',
+      problems: [problem],
+      passed: [],
+      told: [],
+    };
+    const file = join(disk.path, 'backups', 'prod', `${LAST_SCHEDULED_FILE}.test`);
+    await writeFile(file, JSON.stringify(record));
+    await workbench.closeEditors();
+    await workbench.runCommand('Cluster Backup: Refresh');
+    const rows = workbench.page.getByRole('treeitem');
+    await rows.filter({ hasText: /^prod.*Schedule test failed/ }).waitFor();
+    await workbench.screenshotsInThemes('schedule-test-row');
+    await workbench.runCommand('Cluster Backup: Show Cluster Page');
+    const page = workbench.customEditorFrame();
+    await page.getByText(problem.message).first().waitFor();
+    await page.getByText(problem.next).first().waitFor();
+    await workbench.screenshotsInThemes('schedule-test-failed');
   });
 });
