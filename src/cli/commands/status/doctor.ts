@@ -8,7 +8,7 @@ import { lookForCopies } from '../../doctor/lookForCopies';
 import { checkCluster } from '../../doctor/checkCluster';
 import type { Check } from '../../doctor/check';
 import type { Cli, WithCli } from '../../cli';
-import { cliErrors } from '../../cliErrors';
+import { cliErrors, EXIT } from '../../cliErrors';
 import { invalidConfigError, configuredBackupFolders, requireCluster } from '../../configuration';
 import { checkBackupFolder } from '../../doctor/checkBackupFolder';
 import { printable } from '../../../text/escape';
@@ -62,6 +62,7 @@ export async function checkEverything(
     const clusterChecks = await checkCluster(cli, cluster, result, judged);
     const shownVerdict = withFailedRestore(verdictFinding, clusterChecks);
     checks.push({ of: cluster.name, what: 'verdict', ...shownVerdict }, ...clusterChecks);
+    if (current.verdict.state !== 'restorable') cli.outcome.exit = EXIT.incomplete;
   }
   cli.out.document({ checks });
   cli.out.text(checks.map(checkText).join(''));

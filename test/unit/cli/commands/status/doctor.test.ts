@@ -110,6 +110,21 @@ describe('doctor, on whether a cluster could be restored today', () => {
     assert.equal(code, 1);
   });
 
+  it('exits as status does, unless a check has failed', async () => {
+    const good = backup({ id: OTHER_ID, created: '2026-01-01T00:00:00.000Z' });
+    const status = () => Promise.resolve({ health: 'healthy' as const, servers: [], warnings: [] });
+    const atRisk = [backup({ created: now, verification: damaged }), good];
+    for (const [backups, expected] of [
+      [[good], 0],
+      [atRisk, 4],
+    ] as const) {
+      for (const command of [['status'], ['status', '--deep']]) {
+        const { code, out } = await run(command, { backups: [...backups], operations: { status } });
+        assert.equal(code, expected, out);
+      }
+    }
+  });
+
   it('names a newer damaged backup, and the same backup as "clusters" and "sheet"', async () => {
     const good = backup({ id: OTHER_ID, created: '2026-01-01T00:00:00.000Z' });
     const world = { backups: [backup({ created: now, verification: damaged }), good] };
