@@ -300,6 +300,7 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
     },
   });
   const backupFolder = {
+    assertWritable: () => Promise.resolve(),
     read: () => Promise.resolve(Readable.from([CONTENT])),
     location: '/vault',
     clusters: () => Promise.resolve([...new Set(backups.map((one) => one.manifest.cluster))]),
