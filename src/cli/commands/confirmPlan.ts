@@ -1,6 +1,5 @@
 import type { Advice } from '../../core/advice';
 import { coreErrors } from '../../core/errors';
-import { NO_SAFETY_BACKUP_CODE } from '../../core/model/planLines';
 import type { ChangeAction } from '../../core/model/changeTypes';
 import { type AnyPlan, isUndoPlan } from '../../core/model/plan';
 import { chosenWith } from '../../core/model/restoreChoices';
@@ -16,23 +15,9 @@ export async function confirmPlan(
   plan: AnyPlan,
   yes: boolean | undefined,
 ): Promise<void> {
-  if (yes) assertRoomForSafetyBackup(plan);
   const { question, losses } = restoreConfirmation(plan, { server: invokedServer() });
   const prompt = ['', ...losses, question, "Type the cluster's name to confirm: "].join('\n');
   await confirmByTyping(cli, yes, prompt, plan.cluster);
-}
-
-/**
- * With --yes, refuses a restore whose safety backup does not fit. Only --no-safety-backup agrees to losing the current
- * state.
- */
-function assertRoomForSafetyBackup({ cluster, items }: AnyPlan): void {
-  const noRoom = items.find(({ code }) => code === NO_SAFETY_BACKUP_CODE);
-  if (noRoom === undefined) return;
-  throw coreErrors.notRestorable({
-    message: `${noRoom.title}: ${noRoom.detail ?? ''} Nothing was changed in "${cluster}".`,
-    next: 'Make the backup folder writable, or free up space for it. If it is lost, "restore" creates it with --new-backup-folder. To continue without a safety backup, add --no-safety-backup.',
-  });
 }
 
 /**

@@ -27,7 +27,6 @@ export const corePlanCodes = {
     undoNotCovered: 'The earlier backup does not cover some objects.',
     undoOrder: 'The later backup was given first.',
     undoOrderUnknown: 'It is not known which backup is the earlier one.',
-    undoUnsavedData: "The data that an undo deletes can't be backed up first.",
     undumped: 'A database in this backup may be damaged.',
     unfinishedRestore: 'This restore does not complete an unfinished one.',
     unmounted: 'A disk was not mounted at the last backup.',

@@ -58,8 +58,5 @@ export function blockerOf(error: unknown): PlanLine {
   return blocker(unlistedCode(error.code), error.message.replace(/\.$/, ''), adviceOf(error));
 }
 
-/** The backup folder can't store a safety backup now: it is full, read-only or unreachable. */
-export const NO_SAFETY_BACKUP_CODE = 'core.noSafetyBackup';
-
 /** An object matches the backup, but does not run. */
 export const NOT_WORKING_CODE = 'core.notWorking';

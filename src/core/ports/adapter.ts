@@ -111,8 +111,10 @@ export interface SnapshotUpload extends WholeRestoreRequest {
 /** The system's own part of a plan. */
 export interface WholeRestorePlan {
   items: RestorePlanItem[];
-  /** Set if no safety backup can be made, with the reason. */
+  /** Why no safety backup can be made. The restore is then refused, unless the user wants none. */
   noSafetyBackup?: string;
+  /** The target has no data that a safety backup could save. */
+  needsNoSafetyBackup?: true;
   /** Existing data is deleted before the first byte is sent, so the whole backup is verified again first. */
   removesFirst?: boolean;
   /** The answer is passed to `checkRestored`. */

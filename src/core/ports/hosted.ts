@@ -102,8 +102,10 @@ export interface HostedRestoreLines {
   items: PlanLine[];
   /** How the safety backup is made (`HostedBackups.create`). */
   safety?: BackupChoices;
-  /** Set if no safety backup can be made, with the reason. */
+  /** Why no safety backup can be made. The restore is then refused, unless the user wants none. */
   noSafetyBackup?: string;
+  /** The target has no data that a safety backup could save. */
+  needsNoSafetyBackup?: true;
   /** The IDs of the records whose half-restored places all get good data. */
   endsRecords?: string[];
 }

@@ -7,6 +7,7 @@ import { summarize } from '../../core/operations/restore/replaced';
 import {
   isUnloadableSafetyLine,
   unloadableSafetyLines,
+  withUnloadableDecided,
 } from '../../core/operations/restore/unloadableSafety';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { isNewerThanRestoreLine } from '../../core/operations/undo/newerThanRestore';
@@ -50,8 +51,7 @@ export async function planWithDifferences(
         ? (knownLines ?? [])
         : await goingBackLines(source, written, deps, folders, context);
     return {
-      ...plan,
-      items: [...firstLines, ...plan.items],
+      ...withUnloadableDecided({ ...plan, items: [...firstLines, ...plan.items] }, options),
       ...(differences && { differences }),
       ...(differingPaths && { differingPaths }),
       ...(comparedWith && { comparedWith }),
@@ -76,10 +76,10 @@ export async function planWithDifferences(
     ...(await goingBackLines(source, differing, deps, folders, context)),
     ...plan.items,
   ];
-  if (differences === undefined) return { ...plan, items };
+  const decided = withUnloadableDecided({ ...plan, items }, options);
+  if (differences === undefined) return decided;
   return {
-    ...plan,
-    items,
+    ...decided,
     ...summarize(differences),
     ...(newest && { comparedWith: new Date(newest.created).toISOString() }),
   };

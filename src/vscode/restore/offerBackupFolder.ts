@@ -1,5 +1,4 @@
 import type { AnyRestorePlan } from '../../core/model/plan';
-import { NO_SAFETY_BACKUP_CODE } from '../../core/model/planLines';
 import { confirmNewBackupFolder } from '../backup/runBackup';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -14,10 +13,9 @@ import { isFolderMissing } from '../tree/menus';
 export async function offerBackupFolder(
   { machines, ui }: Pick<Services, 'machines' | 'ui'>,
   entry: ClusterEntry,
-  { items }: Pick<AnyRestorePlan, 'items'>,
+  { noSafetyBackup }: Pick<AnyRestorePlan, 'noSafetyBackup'>,
 ): Promise<boolean> {
-  const isNeeded = items.some(({ code }) => code === NO_SAFETY_BACKUP_CODE);
-  if (!isNeeded || !isFolderMissing(entry)) return false;
+  if (noSafetyBackup === undefined || !isFolderMissing(entry)) return false;
   const text = `The safety backup of ${entry.config.name} needs a backup folder.`;
   if ((await ui.info(text, 'Create New Backup Folder…')) === undefined) return false;
   await confirmNewBackupFolder({ ui }, entry);

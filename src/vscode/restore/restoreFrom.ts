@@ -253,7 +253,8 @@ async function replanIfBackupFolderIsCreated(
   source: ChosenSource,
   options: PlanOptions,
 ): Promise<void> {
-  const isCreated = await offerBackupFolder(services, entry, page.shown.plan);
+  const { plan } = page.shown;
+  const isCreated = !isHostedPlan(plan) && (await offerBackupFolder(services, entry, plan));
   if (!isCreated) return;
   const { choices } = page.shown;
   await restoreFrom(services, entry, source, { ...options, choices, replaces: page });

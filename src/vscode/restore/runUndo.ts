@@ -12,7 +12,6 @@ import type { UndoTarget } from '../../runtime/calls/undoOperations';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { PlanOutcome } from '../../runtime/messages/planMessages';
 import { undoneMessage } from '../../sheets/undo';
-import { isSafetyBackupEnabled } from '../settings';
 import type { Replan } from './planSession';
 import type { Services } from '../services';
 import { showCommandError } from '../commands/runCommand';
@@ -40,7 +39,7 @@ export function undoReplanner(
 ): Replan<UndoPlan> {
   const dialog = { note: (text: string) => void services.ui.warn(text) };
   return (edited, signal) => {
-    const params = { ...target, safetyBackup: isSafetyBackupEnabled() };
+    const params = { ...target, safetyBackup: edited.safetyBackup };
     const plan = (choices: UndoChoices) =>
       services.machines.of(entry).call('planUndo', { ...params, choices }, { signal });
     return planEdited(plan, dialog, edited, signal);

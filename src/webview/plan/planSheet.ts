@@ -223,7 +223,7 @@ export function planSections(state: PlanState, isOver: boolean) {
     facts: [
       ...restore.restoreFacts(plan, shown.backupName),
       ['Into cluster', plan.cluster, { detail: shown.system }],
-      ['No safety backup', noSafetyBackup],
+      ['No safety backup', plan.possible && noSafetyBackup],
       ['Safety backup', shown.outcome?.safetyBackup, { as: 'code' }],
       ['Safety backup of the deleted data', shown.outcome?.dataBackup, { as: 'code' }],
       ['Duration', shown.outcome?.duration],
@@ -245,7 +245,8 @@ function repeatsQuestion(text: string, { title, value, options }: Question): boo
   return split(text).every((word) => shown.includes(word));
 }
 
-function choicesSection({ shown, choices, safetyBackup }: PlanState, lines: PlanLine[]): Section {
+function choicesSection(state: PlanState, lines: PlanLine[]): Section {
+  const { shown, choices, safetyBackup } = state;
   const { plan } = shown;
   const asked = lines.flatMap((line): Question[] => {
     const { questions } = restore.restoreNotice(plan, line, choices);
@@ -299,14 +300,11 @@ function choicesSection({ shown, choices, safetyBackup }: PlanState, lines: Plan
     ],
     questions: [
       ...asked,
-      isHostedPlan(plan) &&
-        plan.possible && {
-          key: 'safety',
-          title: 'Make a safety backup on the platform first',
-          value: safetyBackup && !plan.noSafetyBackup,
-          disabled: !!plan.noSafetyBackup,
-          effect: plan.noSafetyBackup && `Not possible: ${plan.noSafetyBackup}`,
-        },
+      state.asksAboutSafety && {
+        key: 'safety',
+        title: `Make a safety backup${isHostedPlan(plan) ? ' on the platform' : ''} first`,
+        value: safetyBackup,
+      },
       policy.options.length > 0 &&
         !hasOwnChoice &&
         (hasConflict || choices.conflict !== undefined) && {

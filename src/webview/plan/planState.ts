@@ -23,6 +23,7 @@ export class PlanState {
   readonly problems = new Map<string, string>();
   /** How often a button has led to another plan of the same backup. */
   switches = 0;
+  #hasChosenSafety = false;
   readonly #toggled = new Map<string, boolean>();
   #edit: number;
 
@@ -57,6 +58,14 @@ export class PlanState {
     return this.shown.outcome === undefined;
   }
 
+  /** Whether the page asks about the safety backup: on a platform, and if it can't be made. */
+  get asksAboutSafety(): boolean {
+    const { plan } = this.shown;
+    if (plan.needsNoSafetyBackup) return false;
+    const isRefused = plan.items.some(({ code }) => code === 'core.noSafetyBackup');
+    return this.#hasChosenSafety || isRefused || (isHostedPlan(plan) && plan.possible);
+  }
+
   /** Why *Restore…* is disabled, or undefined if it is enabled. */
   get disabledReason(): string | undefined {
     if (this.problems.size > 0) return 'Some of the values are not valid; see below';
@@ -76,12 +85,17 @@ export class PlanState {
   }
 
   /** Sends new choices to be planned. */
-  change(choices: RestoreChoices, safetyBackup = this.safetyBackup): void {
+  change(choices: RestoreChoices): void {
     this.choices = choices;
-    this.safetyBackup = safetyBackup;
-    const safety = isHostedPlan(this.shown.plan) && { safetyBackup };
+    const safety = this.asksAboutSafety && { safetyBackup: this.safetyBackup };
     this.send({ type: 'choose', edit: ++this.#edit, choices, ...safety });
     this.redraw();
+  }
+
+  #chooseSafety(isWanted: boolean): void {
+    this.#hasChosenSafety = true;
+    this.safetyBackup = isWanted;
+    this.change(this.choices);
   }
 
   #switchTo(choices: RestoreChoices): void {
@@ -106,7 +120,7 @@ export class PlanState {
     else if (kind === 'overwrite')
       this.change(withConflictPolicy(choices, id, value === true ? 'replace' : undefined));
     else if (kind === 'conflict') this.change({ ...choices, conflict: policy ?? 'skip' });
-    else if (kind === 'safety') this.change(choices, value === true);
+    else if (kind === 'safety') this.#chooseSafety(value === true);
     else if (value === 'file' || value === 'text') this.send({ type: 'give', id, from: value });
     else this.send({ type: 'forget', id });
   };

@@ -47,11 +47,11 @@ describe('A backup folder that is not writable, on the command line', function (
     ['read-only', makeReadOnly],
     ['full', fill],
   ] as const) {
-    it(`does not block a restore without a safety backup: ${state}`, async () => {
+    it(`restores without a safety backup only if the user asks for that: ${state}`, async () => {
       await make();
       const plan = await at.run(['restore', id, '--to', 'prod', '--dry-run']);
-      assert.equal(plan.code, 0, plan.err);
-      assert.match(plan.out, /No safety backup: .*(read-only|full)/);
+      assert.equal(plan.code, 3, plan.err);
+      assert.match(plan.out, /safety backup can't be made[^]*(read-only|full)/);
       const unsaid = await at.run(['restore', id, '--to', 'prod', '--yes']);
       assert.equal(unsaid.code, 3, unsaid.err);
       assert.match(unsaid.err, /--no-safety-backup/);

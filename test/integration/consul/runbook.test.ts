@@ -168,7 +168,7 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
         };
         await requestOk(consul, 'PUT', '/v1/catalog/register', registration);
       }
-      const restore = (flag: string) => place.run(['restore', 'prod', flag, '--json']);
+      const restore = (...flags: string[]) => place.run(['restore', 'prod', ...flags, '--json']);
       assert.match((await restore('--dry-run')).out, /"core\.safetyUnloadable"/);
 
       // Only the plan's snapshot fails.
@@ -180,7 +180,10 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
       assert.match(unplanned.out + unplanned.err, /core\.planChanged/);
       assert.equal(await hasKey(), true);
 
-      const planned = await restore('--yes');
+      assert.equal((await restore('--yes')).code, 3);
+      assert.equal(await hasKey(), true);
+
+      const planned = await restore('--yes', '--accept', 'core.safetyUnloadable');
       assert.equal(planned.code, 0, planned.err);
       assert.equal(await hasKey(), false);
     } finally {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { withSafetyDecided } from '../../../src/core/operations/restore/safetyPlan';
 import type { HostedBackup } from '../../../src/core/model/model';
 import type { HostedRestorePlan } from '../../../src/core/model/plan';
 import type { PlanRequest, ShownPlan } from '../../../src/runtime/messages/planMessages';
@@ -172,14 +173,21 @@ describe('The plan of a restore on a platform, in a browser @repeatable', functi
     assert.deepEqual(page.browserErrors, []);
   });
 
-  it('says why there can be no safety backup', async () => {
-    const noSafetyBackup = 'The very backup would go for it.';
-    await show({ plan: { ...plan, safetyBackup: false, noSafetyBackup } });
+  it('says why there can be no safety backup, and offers to go on without it', async () => {
+    const noSafetyBackup = 'It would replace the backup that you want to restore.';
+    await show({ plan: withSafetyDecided({ ...plan, noSafetyBackup }, true) });
+    const restore = page.page.getByRole('button', { name: 'Restore…' });
+    assert.ok(await restore.isDisabled());
+    assert.ok((await page.page.locator('main').innerText()).includes(noSafetyBackup));
+
     const box = page.page.getByLabel(/Make a safety backup/);
-    assert.ok(await box.isDisabled());
+    await box.uncheck();
+    const chosen = { type: 'choose', edit: 1, choices: {}, safetyBackup: false };
+    assert.deepEqual((await page.sent()).at(-1), chosen);
+    const unsaved = withSafetyDecided({ ...plan, noSafetyBackup }, false);
+    await show({ edit: 1, safetyBackup: false, plan: unsaved });
+    await restore.click();
     assert.equal(await box.isChecked(), false);
-    const text = await page.page.locator('main').innerText();
-    assert.match(text, /Not possible: The very backup would go for it\./);
   });
 
   it('can be planned again after a failure', async () => {

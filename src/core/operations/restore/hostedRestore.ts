@@ -23,7 +23,7 @@ export async function planOnPlatform(
     request,
     context,
   );
-  const { items, noSafetyBackup, safety, endsRecords = [] } = lines;
+  const { items, noSafetyBackup, needsNoSafetyBackup, safety, endsRecords = [] } = lines;
   const backup = withRecord(lines.backup, await readRecord(deps, context));
   const { choices } = request;
   const fingerprint = fingerprintOf(deps.name, backup, choices);
@@ -32,7 +32,7 @@ export async function planOnPlatform(
     backup,
     items,
     choices,
-    ...defined({ noSafetyBackup, safetyGroup: safety?.on }),
+    ...defined({ noSafetyBackup, needsNoSafetyBackup, safetyGroup: safety?.on }),
     fingerprint,
   };
   return { found, endsRecords, safety: { ...safety, mode: safety?.mode ?? hostedMode(deps) } };

@@ -9,7 +9,7 @@ import type {
   RestorePlan,
   RestorePlanItem,
 } from '../../model/plan';
-import { warning } from '../../model/planLines';
+import { info, warning } from '../../model/planLines';
 import {
   type ClusterDependencies,
   isItemised,
@@ -31,7 +31,7 @@ import { newerRowLines } from './tablesInstead';
 import { ifStillVerified } from './proofs';
 import { otherMachineLines } from './otherMachineLines';
 import { readSource, sourceLines, type SourceReport } from './readSource';
-import { planSafetyBackup } from './safetyPlan';
+import { whyUnwritable, withSafetyDecided } from './safetyPlan';
 import {
   notRestorableFromBackupFolderError,
   planBySystem,
@@ -61,14 +61,10 @@ export async function planRestore<Source extends StoredSource | HostedRef>(
     'open' in fileOrRef
       ? await readAndCompare(fileOrRef, deps, options, context)
       : (await planOnPlatform(deps, { ref: fileOrRef, choices, safetyBackup }, context)).found;
-  const canSave = found.noSafetyBackup === undefined;
-  const needsSaving = !('needsNoSafetyBackup' in found);
   const plan: AnyRestorePlan = {
     cluster: deps.name,
     system: deps.definition.id,
-    ...found,
-    possible: isPossible(found),
-    safetyBackup: safetyBackup && canSave && needsSaving,
+    ...withSafetyDecided(found, safetyBackup),
   };
   return plan as PlanFor<Source>;
 }
@@ -107,12 +103,14 @@ async function readAndCompare(
   items.push(...lackLines(recordedLacks, { cluster: deps.name, items, ...selection }));
 
   // 4. Find out whether a safety backup can be made.
-  const usesSourceEncryption = safetyDeps !== deps;
-  const safety = await planSafetyBackup(deps, systemPlan, {
-    isWanted: options.safetyBackup,
-    usesSourceEncryption,
-  });
-  items.push(...safety.items);
+  const needsSaving = options.safetyBackup && systemPlan.needsNoSafetyBackup === undefined;
+  const noSafetyBackup =
+    systemPlan.noSafetyBackup ?? (needsSaving ? await whyUnwritable(deps) : undefined);
+  if (needsSaving && noSafetyBackup === undefined && safetyDeps !== deps) {
+    const detail =
+      'It opens with the same passphrase or private key as the backup that is restored.';
+    items.push(info('core.safetyEncrypted', 'The safety backup is encrypted too', detail));
+  }
 
   // 5. A whole snapshot has no list of changes, so compare its objects with those of the cluster.
   const isWhole = systemPlan.changes === undefined;
@@ -141,7 +139,7 @@ async function readAndCompare(
       cachedReads: systemPlan.cachedReads,
       listings: systemPlan.listings ?? report.listings,
       sourceVersion: report.sourceVersion,
-      noSafetyBackup: safety.noSafetyBackup,
+      noSafetyBackup,
       needsNoSafetyBackup: systemPlan.needsNoSafetyBackup,
       asksForSecret: systemPlan.asksForSecret,
     }),

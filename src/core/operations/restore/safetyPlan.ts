@@ -1,45 +1,63 @@
+import { advise, perCaller } from '../../advice';
 import { toErrorInfo } from '../../errors';
-import type { RestorePlanItem } from '../../model/plan';
-import { NO_SAFETY_BACKUP_CODE, warning, info } from '../../model/planLines';
+import type { AnyPlan } from '../../model/plan';
+import { blocker } from '../../model/planLines';
+import { isActiveChange } from '../../model/restoreChoices';
 import type { ClusterDependencies } from '../../ports';
 import { isUnwritable } from '../optionalWrite';
-import type { SystemPlan } from './systemPlan';
+import { isPossible } from '../planGuards';
 
-interface SafetyRequest {
-  /** False after --no-safety-backup. */
-  isWanted: boolean;
-  /** As decided by `withSafetyEncryption`. */
-  usesSourceEncryption: boolean;
+type SafetyFacts = Pick<AnyPlan, 'items' | 'changes' | 'noSafetyBackup' | 'needsNoSafetyBackup'>;
+
+const LOST_FOLDER = perCaller(
+  'If the backup folder is lost, "restore" creates it with --new-backup-folder. ',
+);
+const WAY_ON = perCaller(
+  'To go on without a safety backup, add --no-safety-backup.',
+  'To go on without a safety backup, clear its checkbox under "Choices".',
+);
+
+/**
+ * Completes the plan of a restore or an undo. What exists is replaced without a safety backup only if the user wants none.
+ *
+ * @param isWanted false after --no-safety-backup
+ */
+export function withSafetyDecided<Plan extends SafetyFacts>(
+  plan: Plan,
+  isWanted: boolean,
+): Plan & Pick<AnyPlan, 'possible' | 'safetyBackup'> {
+  const { items, noSafetyBackup } = plan;
+  const possible = isPossible(plan);
+  const safetyBackup = isWanted && plan.needsNoSafetyBackup === undefined;
+  if (!safetyBackup || noSafetyBackup === undefined) return { ...plan, possible, safetyBackup };
+  if (!possible) return { ...plan, possible, safetyBackup: false };
+  if (onlyCreates(plan))
+    return { ...plan, possible, safetyBackup: false, needsNoSafetyBackup: true };
+  // A platform stores its own safety backups.
+  const lostFolder = 'backup' in plan ? '' : LOST_FOLDER;
+  const refusal = blocker(
+    'core.noSafetyBackup',
+    "The safety backup can't be made",
+    advise`${noSafetyBackup} ${lostFolder}${WAY_ON} You then can't get back what is replaced.`,
+  );
+  return { ...plan, items: [...items, refusal], possible: false, safetyBackup: false };
 }
 
-/** Returns the lines of a plan about its safety backup, and the reason if none can be made. */
-export async function planSafetyBackup(
-  deps: ClusterDependencies,
-  { needsNoSafetyBackup, noSafetyBackup }: SystemPlan,
-  { isWanted, usesSourceEncryption }: SafetyRequest,
-): Promise<{ items: RestorePlanItem[]; noSafetyBackup?: string | undefined }> {
-  if (!isWanted || needsNoSafetyBackup || noSafetyBackup !== undefined)
-    return { items: [], noSafetyBackup };
-  const unwritable = await unwritableBackupFolderWarning(deps);
-  if (unwritable !== undefined) return { items: [unwritable], noSafetyBackup: unwritable.detail };
-  if (!usesSourceEncryption) return { items: [] };
-  const detail = 'It opens with the same passphrase or private key as the backup that is restored.';
-  return { items: [info('core.safetyEncrypted', 'The safety backup is encrypted too', detail)] };
+/** A plan without `changes` replaces the whole state. */
+function onlyCreates({ changes, items }: SafetyFacts): boolean {
+  if (changes === undefined || items.some(({ destructive }) => destructive)) return false;
+  return changes.filter(isActiveChange).every(({ action }) => action === 'create');
 }
 
-/** Returns a warning if the backup folder can't store a safety backup. This does not block the restore. */
-export async function unwritableBackupFolderWarning({
+/** Returns why the backup folder can't store a safety backup. Undefined if it can. */
+export async function whyUnwritable({
   backupFolder,
-}: ClusterDependencies): Promise<RestorePlanItem | undefined> {
+}: ClusterDependencies): Promise<string | undefined> {
   try {
     await backupFolder.assertWritable();
     return undefined;
   } catch (error) {
     if (!isUnwritable(error)) throw error;
-    return warning(
-      NO_SAFETY_BACKUP_CODE,
-      "The safety backup can't be made",
-      toErrorInfo(error).message,
-    );
+    return `${toErrorInfo(error).message} Make the backup folder writable, or free up space for it.`;
   }
 }

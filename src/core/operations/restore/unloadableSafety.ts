@@ -2,8 +2,10 @@ import { advise, perCaller } from '../../advice';
 import { coreErrors } from '../../errors';
 import type { Manifest } from '../../model/manifest';
 import type { RestorePlan, RestorePlanItem } from '../../model/plan';
-import { warning } from '../../model/planLines';
+import { blocker } from '../../model/planLines';
 import type { ClusterDependencies } from '../../ports';
+import { isPossible } from '../planGuards';
+import type { PlanOptions } from './systemPlan';
 
 const CODE = 'core.safetyUnloadable';
 
@@ -18,7 +20,20 @@ export function unloadableSafetyLines(
   if (gap === undefined) return [];
   const title =
     "You can't go back completely, because the cluster would not load its own safety backup";
-  return [warning(CODE, title, `${gap.text} ${gap.next}`, { prominent: true })];
+  return [blocker(CODE, title, `${gap.text} ${gap.next}`, { prominent: true, acceptable: true })];
+}
+
+/** Such a safety backup is no way back, so it blocks the restore, unless the user accepts that or wants none. */
+export function withUnloadableDecided(
+  plan: RestorePlan,
+  { safetyBackup, choices }: PlanOptions,
+): RestorePlan {
+  const isBlocked = safetyBackup && choices?.accept?.includes(CODE) !== true;
+  const severity = isBlocked ? 'blocker' : 'warning';
+  const items = plan.items.map((line): RestorePlanItem =>
+    isUnloadableSafetyLine(line) ? { ...line, severity } : line,
+  );
+  return { ...plan, items, possible: isPossible({ ...plan, items }) };
 }
 
 /** The cluster may have changed since the plan, or the plan could not read it. */

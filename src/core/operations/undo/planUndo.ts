@@ -5,8 +5,8 @@ import { isCovered } from '../../contents/compare';
 import { coreErrors } from '../../errors';
 import type { Manifest } from '../../model/model';
 import type { UndoChange } from '../../model/changeTypes';
-import type { PlanLine, UndoChoices, UndoPlan, UndoSide } from '../../model/plan';
-import { applicableLines, blocker, info, warning } from '../../model/planLines';
+import type { UndoChoices, UndoPlan, UndoSide } from '../../model/plan';
+import { applicableLines, info, warning } from '../../model/planLines';
 import { takenAtOf } from '../../backups/policyBackup';
 import type {
   Contents,
@@ -17,9 +17,8 @@ import type {
 } from '../../ports';
 import { isActiveChange } from '../../model/restoreChoices';
 import { defined } from '../../util/defined';
-import { isPossible } from '../planGuards';
 import { otherClusterWarning } from '../restore/planRestore';
-import { unwritableBackupFolderWarning } from '../restore/safetyPlan';
+import { whyUnwritable, withSafetyDecided } from '../restore/safetyPlan';
 import { newerThanRestoreLine } from './newerThanRestore';
 import { isLaterState } from './order';
 import { choicesByChange, chooser, namedPaths, selectorsOf } from './selection';
@@ -82,7 +81,7 @@ export async function planUndo(
     return { ...change, ...note, ...defined({ code }), ...(reason !== '' && { reason }) };
   });
   const other = [from, to].map(clusterOf).find((name) => name !== undefined && name !== deps.name);
-  const noRoom = safetyBackup ? await unwritableBackupFolderWarning(deps) : undefined;
+  const noSafetyBackup = safetyBackup ? await whyUnwritable(deps) : undefined;
   const goingBack = {
     manifest: from.manifest,
     paths: changes.filter(isActiveChange).map(({ path }) => path),
@@ -119,17 +118,15 @@ export async function planUndo(
     ...prepared.items,
     prepared.deletedData !== undefined &&
       safetyBackup &&
-      noRoom === undefined &&
+      noSafetyBackup === undefined &&
       info(
         'core.undoDataBackup',
         'The data that is deleted with an object is backed up first',
         `Undoing this undo does not bring that data back. Restore it from "${safetyBackupName(DATA_BACKUP_LABEL)}".`,
       ),
     ...(safetyBackup ? await safetyEncryptionWarnings(deps, from.manifest) : []),
-    noRoom,
-    noRoom && prepared.deletedData && unsavedDataLine(choices),
   );
-  return {
+  const plan = {
     cluster: deps.name,
     system: deps.definition.id,
     source: from.name,
@@ -140,21 +137,10 @@ export async function planUndo(
     choices: choicesByChange(changes, choices),
     changes,
     items,
-    possible: isPossible({ items, changes }),
-    safetyBackup: safetyBackup && noRoom === undefined,
     fingerprint: undoFingerprint(sources, deps),
-    ...defined({ clusterId: prepared.clusterId }),
+    ...defined({ clusterId: prepared.clusterId, noSafetyBackup }),
   };
-}
-
-function unsavedDataLine({ accept }: UndoChoices): PlanLine {
-  const code = 'core.undoUnsavedData';
-  return (accept?.includes(code) ? warning : blocker)(
-    code,
-    "The data that this undo deletes can't be backed up first",
-    `Make the backup folder writable. To delete the data without a backup, accept ${code}.`,
-    { acceptable: true, destructive: true },
-  );
+  return withSafetyDecided(plan, safetyBackup);
 }
 
 /** What the earlier backup does not cover is no known change. It is listed only for a path that names nothing else. */

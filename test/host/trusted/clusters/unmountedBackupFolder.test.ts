@@ -3,7 +3,6 @@ import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Services } from '../../../../src/vscode/services';
 import { confirmNewBackupFolder } from '../../../../src/vscode/backup/runBackup';
-import { NO_SAFETY_BACKUP_CODE, warning } from '../../../../src/core/model/planLines';
 import { offerBackupFolder } from '../../../../src/vscode/restore/offerBackupFolder';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import {
@@ -70,7 +69,7 @@ describe('An empty backup folder that had backups before @repeatable', () => {
   it('is created for the safety backup of a restore, if the user accepts the offer', async () => {
     const [entry] = services.store.entries;
     assert.ok(entry);
-    const plan = { items: [warning(NO_SAFETY_BACKUP_CODE, 'No safety backup')] };
+    const plan = { noSafetyBackup: 'The backup folder is missing.' };
     const offer = (answer: string | undefined) => {
       const info = (() => Promise.resolve(answer)) as Services['ui']['info'];
       const ui = { ...scriptedUi({ confirm: true }), info };

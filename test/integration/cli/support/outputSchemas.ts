@@ -167,6 +167,7 @@ export const hostedOutputSchemas = {
       possible: z.boolean(),
       safetyBackup: z.boolean(),
       noSafetyBackup: z.string().optional(),
+      needsNoSafetyBackup: z.literal(true).optional(),
       fingerprint: z.string(),
     }),
     restored: z.boolean(),

@@ -290,9 +290,11 @@ describe('backups on a platform', () => {
       assert.deepEqual(platform.calls, ['planRestore', 'planRestore', 'restore']);
     });
 
-    it('without a safety backup if none is possible, and the plan says why', async () => {
+    it('without a safety backup that is not possible only if the user wants none', async () => {
       platform.lines.noSafetyBackup = 'The environment is off.';
-      const made = await plan();
+      await assertFails(run(await plan()), 'core.notRestorable', /safety backup can't be made/);
+      assert.ok(!platform.calls.includes('restore'));
+      const made = await plan(false);
       assert.equal(made.safetyBackup, false);
       assert.equal(made.noSafetyBackup, 'The environment is off.');
       await run(made);

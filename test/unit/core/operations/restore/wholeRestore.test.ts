@@ -215,8 +215,18 @@ describe('a restore of a whole cluster', () => {
     assert.deepEqual(await kept(), []);
   });
 
-  it('makes no safety backup if none is possible, and says why', async () => {
-    cluster.plan = { items: [], noSafetyBackup: 'Nothing is there yet.' };
+  it('replaces nothing if the safety backup is not possible, and says why', async () => {
+    cluster.plan = { items: [], noSafetyBackup: 'It is broken.' };
+    const made = await plan();
+    assert.equal(made.possible, false);
+    assert.match(made.items.at(-1)?.detail ?? '', /^It is broken\. .*--no-safety-backup/);
+    await assert.rejects(run(made), { code: 'core.notRestorable' });
+    assert.deepEqual(cluster.calls, ['plan']);
+  });
+
+  it('makes no safety backup if there is nothing to save, and says why', async () => {
+    const noSafetyBackup = 'Nothing is there yet.';
+    cluster.plan = { items: [], noSafetyBackup, needsNoSafetyBackup: true };
     const made = await plan();
     assert.equal(made.safetyBackup, false);
     assert.equal(made.noSafetyBackup, 'Nothing is there yet.');

@@ -162,8 +162,8 @@ export class MockConsul implements HistoryCluster {
     return Promise.resolve(id);
   }
 
-  plan(backups: [string, string?], choices: UndoChoices = {}) {
-    const options = { choices, safetyBackup: true };
+  plan(backups: [string, string?], choices: UndoChoices = {}, safetyBackup = true) {
+    const options = { choices, safetyBackup };
     return planUndo(this.sources(backups), this.deps, options, this.context);
   }
 

@@ -37,7 +37,7 @@ describe('an undo', () => {
       assert.ok(count > seeds.length / 20, `${name}: ${count}`);
   });
 
-  it('deletes data that an unwritable backup folder cannot save only if that is accepted', async () => {
+  it('deletes data that an unwritable backup folder cannot save only if no safety backup is wanted', async () => {
     const { cluster, backups } = await withAdded(['kv/a']);
     const { definition, backupFolder } = cluster.deps;
     const plain = await undoerOf(cluster.deps);
@@ -53,10 +53,20 @@ describe('an undo', () => {
     backupFolder.assertWritable = () =>
       Promise.reject(notWritable({ message: 'It is read-only.' }));
     assert.equal((await cluster.plan(backups)).possible, false);
-    assert.equal(
-      (await cluster.plan(backups, { accept: ['core.undoUnsavedData'] })).possible,
-      true,
-    );
+    assert.equal((await cluster.plan(backups, {}, false)).possible, true);
+  });
+
+  it('needs no writable backup folder to bring back what was deleted', async () => {
+    const cluster = new MockConsul();
+    await cluster.write('kv/a', 1);
+    const from = await cluster.backUp();
+    await cluster.write('kv/a', 0);
+    const backups: [string, string] = [from, await cluster.backUp()];
+    const { notWritable } = errorTable('vault', { notWritable: { category: 'failed', next: '' } });
+    cluster.deps.backupFolder.assertWritable = () =>
+      Promise.reject(notWritable({ message: 'It is read-only.' }));
+    const { possible, safetyBackup } = await cluster.plan(backups);
+    assert.deepEqual([possible, safetyBackup], [true, false]);
   });
 
   it('names objects of unsupported kinds, and those that a partial backup does not cover', async () => {
