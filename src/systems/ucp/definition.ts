@@ -146,7 +146,7 @@ export const ucpConnectionSchema = z.object({
     .enum(['us', 'product'])
     .default('us')
     .describe(
-      '`us`: Cluster Backup encrypts the backup. `product`: UCP encrypts it with `--passphrase`, which is in ' +
+      'For the mode `container`. `us`: Cluster Backup encrypts the backup. `product`: UCP encrypts it with `--passphrase`, which is in ' +
         'the command line of its container, where `docker inspect` shows it.',
     ),
   apiAddress: z

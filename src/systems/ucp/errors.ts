@@ -50,6 +50,11 @@ export const ucpErrors = errorTable('ucp', {
     category: 'usage',
     next: 'Set `encryption` to a passphrase, or `encryptedBy` to `us`.',
   },
+  /** A backup over the HTTP API was refused, because UCP can't encrypt it for the cluster's public keys. */
+  onlyPassphrase: {
+    category: 'refused',
+    next: 'Back up in mode "container", whose file Cluster Backup encrypts for the keys. Or set `encryption` to a passphrase.',
+  },
   /** The passphrase is too short for UCP. Nothing was started. */
   passphraseTooShort: { category: 'usage', next: 'Choose a longer passphrase.' },
   /**

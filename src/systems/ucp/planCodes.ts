@@ -27,6 +27,7 @@ export const ucpPlanCodes = {
     nothingStops: 'Nothing is stopped: UCP and all workloads continue to run.',
     otherProduct: 'The version is none of UCP 2, UCP 3 and MKE 3.',
     otherSwarm: 'Client bundles stop working: the backup was made on another swarm.',
+    passphraseSent: 'UCP gets the passphrase, and encrypts the file with it.',
     passphraseShown: 'The passphrase is visible in a command line during the backup.',
     remains: 'Volumes of an earlier installation still exist.',
     restoreTooOld: 'A backup of this version can be inspected, but not restored.',

@@ -89,9 +89,9 @@ describe('UCP: a backup that is stored on another manager', function () {
     runInNode(other.node, 'sh', '-ec', script, 'sh', folder, ...args);
 
   it('is downloaded through that manager’s engine, encrypted by us, and verified', async () => {
-    const of = await cluster({ encryption: { passphrase: { secret: 'ours' } } });
-    const made = await make(of);
+    const made = await make(await cluster());
     assert.equal(made.encrypted, false);
+    const of = await cluster({ encryption: { passphrase: { secret: 'ours' } } });
     const [listed] = (await site.operations.listHosted({ cluster: of }, context())).backups;
     assert.equal(listed?.fetch, true);
     const fetching = { cluster: of, id: made.id, label: 'fetched' };
@@ -119,10 +119,9 @@ describe('UCP: a backup that is stored on another manager', function () {
   });
 
   it('is stored as the product encrypted it, and needs its own passphrase to be verified', async () => {
-    const of = await cluster({
-      encryptedBy: 'product',
-      encryption: { passphrase: { secret: 'theirs' } },
-    });
+    const mistyped = await cluster({ encryption: { passphrase: { secret: 'theirs' } } });
+    await expectError(make(mistyped), 'config.otherPassphrase');
+    const of = { ...mistyped, backupFolder: join(site.folder, 'other-vault') };
     const made = await make(of);
     assert.equal(made.encrypted, true);
     const { manifest, path } = await site.operations.fetchHosted(

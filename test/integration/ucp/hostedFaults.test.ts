@@ -114,14 +114,22 @@ describe('UCP: the backup client for the HTTP API', function () {
     assert.ok(!JSON.stringify([made, listed]).includes(server.admin.password));
   });
 
-  it('sends the passphrase if the product encrypts the backup', async () => {
+  it('sends the passphrase of an encrypted cluster', async () => {
     const encryption = { passphrase: { secret: 'phrase' } };
-    const made = await create(await cluster({ encryptedBy: 'product', encryption }));
+    const made = await create(await cluster({ encryption }));
     assert.equal(made.encrypted, true);
     assert.ok(!made.facts.some(([name]) => name === 'Note'));
     const sent = server.requests.find(({ line }) => CREATE.test(line))?.body ?? '';
     assert.equal((JSON.parse(sent) as { passphrase: string }).passphrase, 'long enough for it');
     assert.ok(!JSON.stringify(made).includes('long enough'));
+  });
+
+  it('sends no request for a cluster that is encrypted for public keys', async () => {
+    const of = await cluster();
+    const encryption = { kind: 'openpgp' as const, publicKeys: [] };
+    const error = await expectError(create({ ...of, encryption }), 'ucp.onlyPassphrase');
+    assert.match(error.next, /mode "container"/);
+    assert.ok(!server.requests.some(({ line }) => CREATE.test(line)));
   });
 
   it('reports why the product refused a request, without the passphrase', async () => {

@@ -36,6 +36,7 @@ export async function backUp(
   const { backupFolder, name } = deps;
   const { mode } = toBackupRequest(deps, options);
   const writesFile = !isHostedMode(deps, mode);
+  const usesPassphrase = writesFile || deps.definition.capabilities.mayEncryptItself === true;
   // The lock is a file in the backup folder. A backup on the platform goes on without it if that folder is full.
   const takeLock = () =>
     writesFile
@@ -48,7 +49,7 @@ export async function backUp(
   return runWithLock(lock, context, async (locked) => {
     if (writesFile) await cleanUpKilledBackup(deps, locked);
     await finishInterrupted(deps, locked);
-    if (writesFile) await assertPassphraseIsRight(deps, options, locked);
+    if (usesPassphrase) await assertPassphraseIsRight(deps, options, locked);
     return backUpLocked(deps, options, locked);
   });
 }

@@ -9,6 +9,7 @@ import { ucpApiErrors, type UcpApi } from '../api/ucpApi';
 import type { ApiBackup, ApiBackupRequest } from '../api/apiSchemas';
 import type { UcpConnections } from '../api/connections';
 import { ucpErrors } from '../errors';
+import { ucpPassphraseFor } from '../startBackup';
 import {
   checkDownloadable,
   toHostedBackup,
@@ -16,6 +17,9 @@ import {
   tryReachEngines,
 } from './backupState';
 import { assertPassphraseLength, type UcpVersion } from '../versions';
+
+const UNENCRYPTED =
+  'The file is stored unencrypted on the manager’s disk, and contains private keys';
 
 const UCP_PLATFORM: Omit<Platform, 'where' | 'stallTimeoutMs'> = {
   name: 'UCP',
@@ -31,7 +35,7 @@ const UCP_PLATFORM: Omit<Platform, 'where' | 'stallTimeoutMs'> = {
 /**
  * Requests a backup that is stored on a manager, and waits until it ends.
  *
- * @throws `ucp.noFolder`, `ucp.busy`, `ucp.hostedFailed` with UCP's reason, `ucp.hostedSilent`, `ucp.api*`
+ * @throws `ucp.noFolder`, `ucp.onlyPassphrase`, `ucp.busy`, `ucp.hostedFailed` with UCP's reason, `ucp.hostedSilent`, `ucp.api*`
  */
 export async function createUcpHostedBackup(
   ucp: UcpConnections,
@@ -46,6 +50,7 @@ export async function createUcpHostedBackup(
       message: `Cluster "${ucp.cluster.name}" has no \`apiFolder\`: configure a folder on the managers for the backups.`,
     });
   }
+  const passphrase = apiPassphraseFor(ucp, request);
   context.progress({ phase: 'Listing the backups of UCP' });
   let backups = await api.list(signal);
   assertNoBackupRunning(api, backups);
@@ -55,14 +60,11 @@ export async function createUcpHostedBackup(
     request.label,
     backups.map((backup) => backup.fileName),
   );
-  const { why, ...encryptionFields } = encryptionFieldsOf(ucp, request);
-  const note = why && `The file is stored unencrypted on the manager's disk. ${why}.`;
-  if (note !== undefined) context.log.warn(note);
   const body: ApiBackupRequest = {
     fileName,
     hostPath: apiFolder,
     includeLogs: true,
-    ...encryptionFields,
+    ...(passphrase === undefined ? { noPassphrase: true } : { passphrase }),
   };
   const platform = { ...UCP_PLATFORM, where: api.where, stallTimeoutMs: timeouts.silence * 1000 };
   const task = new PlatformTask(platform, `the backup ${fileName}`, context);
@@ -91,7 +93,8 @@ export async function createUcpHostedBackup(
     });
   }
   const backup = toHostedBackup(done, checkDownloadable(done, await tryReachEngines(ucp, context)));
-  return note === undefined ? backup : { ...backup, facts: [...backup.facts, [FACT.note, note]] };
+  if (passphrase !== undefined) return backup;
+  return { ...backup, facts: [...backup.facts, [FACT.note, `${UNENCRYPTED}.`]] };
 }
 
 /** Throws if a backup is running: UCP makes one at a time. */
@@ -106,19 +109,22 @@ function assertNoBackupRunning(api: UcpApi, backups: readonly ApiBackup[], cause
   });
 }
 
-/** Returns the encryption fields of the request, and the reason if the backup is not encrypted. */
-function encryptionFieldsOf(
-  { connection }: Pick<UcpConnections, 'connection'>,
+/**
+ * The file never passes through Cluster Backup, so only UCP can encrypt it.
+ *
+ * @returns undefined if the cluster is not encrypted
+ * @throws `ucp.onlyPassphrase`, `ucp.needsPassphrase`
+ */
+function apiPassphraseFor(
+  ucp: Pick<UcpConnections, 'connection'>,
   { encryption }: Pick<BackupRequest, 'encryption'>,
-): Pick<ApiBackupRequest, 'passphrase' | 'noPassphrase'> & { why?: string } {
-  if (connection.encryptedBy === 'product' && encryption?.kind === 'passphrase') {
-    return { passphrase: encryption.passphrase };
-  }
-  const why =
-    connection.encryptedBy === 'us'
-      ? 'The file is not sent to Cluster Backup, so only UCP can encrypt it'
-      : 'UCP encrypts only with a passphrase, and none is configured';
-  return { noPassphrase: true, why };
+): string | undefined {
+  if (encryption?.kind === 'passphrase') return encryption.passphrase;
+  if (encryption?.kind !== 'openpgp') return ucpPassphraseFor(ucp, {});
+  throw ucpErrors.onlyPassphrase({
+    message:
+      'The backups of this cluster are encrypted for public keys, but UCP can encrypt a file on its manager only with a passphrase.',
+  });
 }
 
 /**
@@ -174,19 +180,22 @@ function encryptionLine(
   ucp: Pick<UcpConnections, 'connection'>,
   request: Pick<BackupRequest, 'encryption'>,
   version: UcpVersion,
-): PlanLine | undefined {
-  const { passphrase, why } = encryptionFieldsOf(ucp, request);
-  if (passphrase === undefined) {
-    return warning(
-      'ucp.unencryptedThere',
-      'The file is stored unencrypted on the manager’s disk, and contains private keys',
-      `${why ?? ''}. To encrypt it, set "encryptedBy": "product" and configure a passphrase.`,
-    );
-  }
+): PlanLine {
   try {
+    const passphrase = apiPassphraseFor(ucp, request);
+    if (passphrase === undefined)
+      return warning(
+        'ucp.unencryptedThere',
+        UNENCRYPTED,
+        'Configure a passphrase for the cluster.',
+      );
     assertPassphraseLength(version, passphrase);
-    return undefined;
   } catch (error) {
     return blockerOf(error);
   }
+  return info(
+    'ucp.passphraseSent',
+    'UCP gets the passphrase, and encrypts the file with it',
+    'During the backup, docker inspect on that manager may show the passphrase.',
+  );
 }

@@ -14,12 +14,20 @@ const lines = (version: string, encryptedBy: 'us' | 'product', passphrase?: stri
   ).map(({ severity, code }) => `${severity} ${code}`);
 
 describe('The plan of a backup over the HTTP API', () => {
-  it('warns that the file on the manager is unencrypted, unless the product encrypts it', () => {
-    const plain = ['warning ucp.unencryptedThere', 'info ucp.staysThere'];
-    assert.deepEqual(lines('3.8.1', 'us', 'correct horse battery'), plain);
-    assert.deepEqual(lines('3.2.4', 'us'), plain);
-    assert.deepEqual(lines('3.2.4', 'product'), plain);
-    assert.deepEqual(lines('3.2.4', 'product', 'correct horse battery'), ['info ucp.staysThere']);
+  it('warns that the file on the manager is unencrypted only if the cluster is not encrypted', () => {
+    assert.deepEqual(lines('3.2.4', 'us'), ['warning ucp.unencryptedThere', 'info ucp.staysThere']);
+    for (const by of ['us', 'product'] as const)
+      assert.deepEqual(lines('3.2.4', by, 'correct horse battery'), [
+        'info ucp.passphraseSent',
+        'info ucp.staysThere',
+      ]);
+  });
+
+  it('is blocked if UCP should encrypt, but there is no passphrase', () => {
+    assert.deepEqual(lines('3.2.4', 'product'), [
+      'blocker ucp.needsPassphrase',
+      'info ucp.staysThere',
+    ]);
   });
 
   it('is blocked by a passphrase that is too short, and by a version without the API', () => {
