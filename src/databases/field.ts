@@ -29,22 +29,22 @@ const serverSettingsSchema = z.strictObject({
 /** The field `databases` in a cluster's configuration. */
 export const databasesField = z
   .union([z.boolean(), z.record(z.string(), serverSettingsSchema)])
-  .optional()
+  .default(true)
   .describe(
-    'With true, each backup finds the databases in running containers, reads their files safely, and dumps them. An object does the same, and has ' +
+    'Unless it is false, each backup finds the databases in running containers, reads their files safely, and dumps them. An object has ' +
       'settings by the name of a container, service or workload: "shop-db-1", "shop/db".',
   );
 
 /** The field `pause` in a cluster's configuration. */
 export const pauseField = z
   .boolean()
-  .optional()
+  .default(true)
   .describe(
-    'With true, a backup may briefly pause the writes of databases such as MySQL, to read their files safely. ' +
+    'Unless it is false, a backup may briefly pause the writes of databases such as MySQL, to read their files safely. ' +
       'On Docker, it also pauses containers whose files are rewritten while they are read.',
   );
 
-export type DatabasesField = z.infer<typeof databasesField>;
+export type DatabasesField = z.input<typeof databasesField>;
 export type ServerSettings = z.infer<typeof serverSettingsSchema>;
 
 /** Returns undefined if the databases of a container with these names are not dumped. */

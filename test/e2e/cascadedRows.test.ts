@@ -25,7 +25,7 @@ describe('A person who has deleted an account with its invoices', function () {
       'shop',
       'ALTER TABLE accounts DROP fax, ADD level int DEFAULT 1; DELETE FROM accounts WHERE id = 1',
     );
-    const clusters = { shop: { system: 'docker', host: at.machine.engine.host, databases: true } };
+    const clusters = { shop: { system: 'docker', host: at.machine.engine.host } };
     const { backupFolder, env } = at.cli;
     workbench = await openWorkbench({
       files: { 'cluster-backup.jsonc': JSON.stringify({ backupFolder, clusters }) },

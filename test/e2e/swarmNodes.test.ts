@@ -77,8 +77,8 @@ describe('A person who reaches only the manager of a swarm @repeatable', functio
     await workbench.screenshotsInThemes('nodes-summary');
     await workbench.addOnly('prod', { passphrase: PASSPHRASE });
     await workbench.notification('Added prod', SLOW_MS);
-    for (const field of [/"prod"[^]*"relay": true/, /"prod"[^]*"secretValues": true/])
-      assert.match(await configuration(), field);
+    assert.match(await configuration(), /"prod"[^]*"relay": true/);
+    assert.doesNotMatch(await configuration(), /"secretValues"/);
   });
 
   it('backs up the volume of a worker', async () => {

@@ -21,7 +21,6 @@ export async function startComposeCluster(log: Log): Promise<SampleCluster> {
   const entry = {
     system: 'docker',
     host: engine.host,
-    databases: true,
     encryption: { passphrase: { env: 'COMPOSE_PASSPHRASE' } },
     policy: DAILY_POLICY,
   };

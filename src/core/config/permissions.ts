@@ -2,7 +2,7 @@ import { truncatedListText } from '../../text/figures';
 import type { ClusterStatus } from '../model/model';
 import type { Capabilities, SystemDefinition } from '../ports';
 
-/** The fields of a cluster that give backups more access, by name. Each is off until the user sets it to `true`. */
+/** The fields of a cluster that give backups more access, by name. Those that run an image as root are off by default. */
 export const PERMISSIONS = {
   relay: {
     action: 'allowRelay',

@@ -303,7 +303,7 @@ export function dumpsPendingReason(lacks: readonly Lack[], backUp: Advice): Prot
   return {
     code: 'selectionWider',
     label: 'databases pending',
-    text: `The backup was made before you turned database backups on, so it may have damaged files of the databases in ${truncatedListText(lacks.map(({ id }) => id))}.`,
+    text: `The backup was made while database backups were off, so it may have damaged files of the databases in ${truncatedListText(lacks.map(({ id }) => id))}.`,
     ...fixedBy(backUp, 'backUp'),
   };
 }

@@ -20,7 +20,7 @@ interface Client {
 export function noDatabaseError() {
   return databaseErrors.notFound({
     message: 'This backup has no complete dump of a database.',
-    next: 'Select another backup. If none has one, set "databases": true for the cluster, and make a backup.',
+    next: 'Select another backup. If none has one, make a backup while the database runs, and without "databases": false.',
   });
 }
 

@@ -8,7 +8,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   definitions:
     'Services, containers, networks, configs, nodes and the swarm’s settings; the swarm’s secrets without their values.',
   secrets:
-    'Read in running tasks, as no engine reveals them. Only in encrypted backups. With "secretValues", they are stored also without this part.',
+    'Read in running tasks, as no engine reveals them. By default, encrypted backups contain them also without this part.',
   volumes: 'Contents of the volumes and mounted folders on every node that is reached.',
   dumps: 'What the dump commands of services print, e.g. pg_dumpall.',
   images: 'Images of services that are in no registry. They can be large.',

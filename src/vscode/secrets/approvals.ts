@@ -18,6 +18,8 @@ interface SensitiveAccess {
   lines: string[];
   /** Changes when a request changes, or the encryption does. */
   fingerprint: string;
+  /** It is only what an entry without further fields does. */
+  isDefault: boolean;
 }
 
 type ApprovalServices = Pick<Services, 'context' | 'ui'>;
@@ -74,9 +76,13 @@ export async function assertApproved(
 async function isApproved(
   { context }: Pick<ApprovalServices, 'context'>,
   cluster: ResolvedCluster,
-  { fingerprint }: SensitiveAccess,
+  { fingerprint, isDefault }: SensitiveAccess,
 ): Promise<boolean> {
-  return (await context.secrets.get(approvalKey(cluster))) === fingerprint;
+  const approved = await context.secrets.get(approvalKey(cluster));
+  if (approved !== undefined || !isDefault) return approved === fingerprint;
+  // A default needs no consent, but a later change of who can decrypt it does.
+  await context.secrets.store(approvalKey(cluster), fingerprint);
+  return true;
 }
 
 function sensitiveAccessOf(
@@ -106,7 +112,8 @@ function sensitiveAccessOf(
   const fingerprint = createHash('sha256')
     .update(JSON.stringify([lines, encryption]))
     .digest('hex');
-  return { lines, fingerprint };
+  const isDefault = lines.length === parts.length && secretParts(definition, scope).length === 0;
+  return { lines, fingerprint, isDefault };
 }
 
 function secretParts(definition: SystemDefinition | undefined, scope: BackupScope | undefined) {

@@ -411,7 +411,9 @@ describe('The service definition that "agent unit" prints', function () {
     const notices = [{ webhook: 'https://ann:password@chat.example' }];
     await shell.configure({ apps: { system: 'swarm', policy: { ...policy, notices } } });
     assert.match((await shell.run(['agent', 'unit', 'kubernetes'])).err, /address of a webhook/);
-    await shell.configure({ apps: { system: 'swarm', policy, drill: { every: '1M' } } });
+    await shell.configure({
+      apps: { system: 'swarm', databases: false, policy, drill: { every: '1M' } },
+    });
     assert.ok(
       !(await unit('systemd')).includes('RestrictNamespaces=yes'),
       'a rehearsal needs them',

@@ -129,8 +129,6 @@ describe('init, on a machine without an outside connection', function () {
       docker: {
         system: 'docker',
         host: 'unix:///var/run/docker.sock',
-        databases: true,
-        pause: true,
         policy: { at: '02:00', schedules: [{ interval: '1d', count: 14 }] },
         copies: [join(home.HOME ?? '', 'nas')],
       },
@@ -286,9 +284,6 @@ describe('init, on a machine without an outside connection', function () {
       docker: {
         system: 'swarm',
         host: engine.host,
-        databases: true,
-        pause: true,
-        secretValues: true,
       },
       prod: { system: 'consul', address: ADDRESS, token: { env: 'MY_TOKEN' } },
     });

@@ -41,6 +41,7 @@ describe('A Compose project beside another project, a stopped container and a lo
           system: 'docker',
           host: engine.host,
           folders: { include: [srv], exclude: [logs] },
+          databases: false,
         },
         record: combineRecorders(
           () => recordEngine(engine),

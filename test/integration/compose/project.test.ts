@@ -64,7 +64,7 @@ describe('A Compose project that is restored as a unit', () => {
     await docker('volume create data');
     await up(shop());
     await exec('shop-db-1', 'echo good > /data/f; echo good > /unnamed/f');
-    backup = await machine.site.backUp(machine.cluster());
+    backup = await machine.site.backUp(machine.cluster({ hasDefaults: true }));
   });
   after(() => machine.remove());
 

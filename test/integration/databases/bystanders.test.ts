@@ -110,7 +110,7 @@ describe('A table beside other tables, databases, views, counters, a replica and
       await at.machine.compose('shop', ['--profile', 'later', 'up', '-d']);
       await at.until(REPLICA, 'pg_isready');
       return {
-        entry: { system: 'docker', host: engine.host, databases: true },
+        entry: { system: 'docker', host: engine.host },
         record: combineRecorders(
           () => recordEngine(engine, ['shop_db', 'shop_replica']),
           () => recordDatabases(at),

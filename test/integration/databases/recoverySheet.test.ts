@@ -67,10 +67,8 @@ describe('The recovery sheet of a cluster with dumps', () => {
     const timeoutMs = 120_000;
     await waitFor('no volume', () => engine.docker('volume', 'rm', 'app_cache'), { timeoutMs });
 
+    // A sheet may be older than the backups that it is used for.
     await at.configure({ system: 'swarm', databases: false });
-    await assert.rejects(followSheetOn(at), /has databases that were not loaded/);
-    assert.equal(await engine.docker('service', 'ls', '--quiet'), '');
-    await at.configure({ system: 'swarm' });
     assert.match(await followSheetOn(at), /^Loaded: \/data/m);
     assert.equal(await cli('get a'), '7\n');
   });

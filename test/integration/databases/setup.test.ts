@@ -30,11 +30,12 @@ describe('Setting up dumps', () => {
     const { out, err } = await at.cli.run(args);
     assert.match(out, /PostgreSQL +\S* ?files and log +shop-db-1 +volume\/node1\/shop_db/, err);
     const text = (await readFile(at.cli.config, 'utf8')).replace(/\s/g, '');
-    assert.match(text, /"databases":true,"pause":true,"policy":\{"rehearse":\{"every":"1w"\}/);
+    assert.doesNotMatch(text, /"databases"|"pause"/);
+    assert.match(text, /"policy":\{"rehearse":\{"every":"1w"\}/);
   });
 
-  it('ends the risk of an existing configuration, and keeps its comments', async () => {
-    await at.configure({ databases: undefined, pause: undefined });
+  it('ends the risk of a configuration that declines them, and keeps its comments', async () => {
+    await at.configure({ databases: false, pause: false });
     await writeFile(at.cli.config, `// mine\n${await readFile(at.cli.config, 'utf8')}`);
     await at.backUp();
     assert.deepEqual(await codes(), ['liveDatabase']);
@@ -47,7 +48,7 @@ describe('Setting up dumps', () => {
   });
 
   it('allows the pause only on request, and says what is paused', async () => {
-    await at.configure({ databases: undefined, pause: undefined });
+    await at.configure({ databases: false, pause: false });
     await at.cli.json(['databases', 'shop', '--dump']);
     assert.doesNotMatch(await readFile(at.cli.config, 'utf8'), /"pause": ?true/);
     const { code, err } = await at.cli.run(['manage', 'databases', 'shop', '--pause']);

@@ -21,7 +21,7 @@ describe('Busy SQLite databases', () => {
   after(() => at.remove());
 
   it('are at risk until dumps are on, and then come back with their transactions', async () => {
-    await at.configure({ databases: undefined });
+    await at.configure({ databases: false });
     const { code, err } = await at.cli.run(['create', 'shop', '--no-part', 'images']);
     assert.equal(code, 0);
     assert.match(err.replace(/\s+/g, ' '), /shop_data \(SQLite in app\.db, SQLite in state\)/);
@@ -29,7 +29,7 @@ describe('Busy SQLite databases', () => {
     assert.equal(reason?.code, 'liveDatabase');
     const [, command = ''] = /"cluster-backup (manage databases [^"]*)"/.exec(reason.next) ?? [];
     assert.match((await at.cli.run(command.split(' '))).out, /SQLite.*app\.db/);
-    assert.match((await reasonsOf(at))[0]?.text ?? '', /before you turned database backups on/);
+    assert.match((await reasonsOf(at))[0]?.text ?? '', /while database backups were off/);
 
     await at.exec(APP, 'chown 1234:1235 /data/app.db');
     const rounds = await backUpWhileBusy(at, () => committedIn(at));

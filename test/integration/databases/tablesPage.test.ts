@@ -53,7 +53,7 @@ describe('The page about tables, with its commands as printed', function () {
       INSERT INTO log SELECT generate_series(1, 5)`,
     );
     reader = await new PageReader(join(at.machine.site.folder, 'reader')).install();
-    const shop = { system: 'docker', host: at.machine.engine.host, databases: true };
+    const shop = { system: 'docker', host: at.machine.engine.host };
     const clusters = { shop: { ...shop, policy: { timeZone: zoneAtNoon() } } };
     const backupFolder = join(reader.home, 'backups');
     await reader.append(

@@ -35,7 +35,7 @@ describe('A busy store that the backup does not know', () => {
   afterEach(() => at.remove());
 
   it('is at risk, unlike a growing log, until the printed command allows its pause', async () => {
-    await at.configure({ pause: undefined });
+    await at.configure({ pause: false });
     await at.backUp();
     const [reason, ...others] = await reasonsOf(at);
     assert.deepEqual([reason?.code, others], ['rewritten', []]);

@@ -15,7 +15,7 @@ describe('Restoring an incremental backup', () => {
   useQuickResticKeys();
   let made: BackedUpSite;
 
-  before(async () => (made = await makeBackedUpSite()));
+  before(async () => (made = await makeBackedUpSite({ hasDefaults: true })));
   after(() => made.site.remove());
 
   it('brings back every kind of entry, and then has nothing to do', async () => {

@@ -20,8 +20,8 @@ export function databasesCommand(program: Command, withCli: WithCli): void {
     .command('databases')
     .description('list the databases of a cluster and how each is backed up, or protect them')
     .argument('<cluster>', 'name of a cluster of the configuration')
-    .option('--dump', 'back up and dump the databases from now on, without a new pause')
-    .option('--pause', 'the same, and allow a short pause where files are not safe without it')
+    .option('--dump', 'turn the backups of databases on again')
+    .option('--pause', 'the same, and allow the short pause again')
     .action(withCli<object>((cli, [name = ''], options) => manageDatabases(cli, name, options)));
 }
 

@@ -119,7 +119,7 @@ export async function planBackup(
   const parts = requestedParts(scope).filter((part) => part !== 'images' || !purpose);
   const secretsNeed = applicableEntries<string>([
     (requested.encryption?.kind ?? 'none') === 'none' && 'encryption',
-    connections.connection.secretValues !== true && 'secretValues',
+    !connections.connection.secretValues && 'secretValues',
   ]);
   const addsSecrets = secretsNeed.length === 0 && !purpose && parts.includes('definitions');
   const isDecided = [...parts, ...(scope?.declined ?? [])].includes('secrets');
@@ -189,7 +189,7 @@ export async function planBackup(
   const shareIds = new Set(sharesOf(contents.manifest).map(({ id }) => id));
   const ofNodes = searched.filter((place) => read.has(place) && !shareIds.has(place.id));
   const serviceUses = await readServiceUses(reached, cluster, ofNodes, signal);
-  const mayPause = connections.connection.pause === true && !request.purpose;
+  const mayPause = connections.connection.pause && !request.purpose;
   const { groups, rules, sizes } = mayPause
     ? await withShortPauses(contents, serviceParts, request.knownDatabases ?? [], from, context)
     : contents;

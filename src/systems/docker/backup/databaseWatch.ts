@@ -140,7 +140,7 @@ export class DatabaseWatch {
   /** Whether a backup that knew these databases would give one of them the pause that it has not had. */
   hasMissedPause(databases: readonly DatabaseEntry[]): boolean {
     return (
-      this.connection.pause === true &&
+      this.connection.pause &&
       databases.some((entry) => isPausedWhole(entry) && !this.#wantsPause(entry.id))
     );
   }

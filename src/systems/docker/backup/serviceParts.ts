@@ -108,7 +108,7 @@ export async function planServiceParts(
   const search = {
     ...places,
     field,
-    mayPause: connections.connection.pause === true,
+    mayPause: connections.connection.pause,
     owners: labelled,
     labelled: dumps,
     tasks,
@@ -157,7 +157,7 @@ export async function planServiceParts(
       message,
     })),
     notes: [
-      ...(wantsSecrets ? [] : secretNote(secrets.length)),
+      ...(wantsSecrets ? [] : secretNote(secrets.length, connections.connection.secretValues)),
       ...[...missing].map(([id, reason]): Note => ({
         kind: 'leftOut',
         object: id,
@@ -243,12 +243,13 @@ function dumpEntries(
   };
 }
 
-function secretNote(count: number): string[] {
+function secretNote(count: number, isAllowed: boolean): string[] {
   if (count === 0) return [];
   const subject = count === 1 ? 'The value of 1 secret is' : `The values of ${count} secrets are`;
-  return [
-    `${subject} not in the backup. A restore asks for them. To include them, encrypt the backups and set "secretValues": true.`,
-  ];
+  const next = isAllowed
+    ? 'Encrypted backups include them.'
+    : 'To include them in encrypted backups, remove "secretValues": false.';
+  return [`${subject} not in the backup. A restore asks for them. ${next}`];
 }
 
 function imageEntry({ name, id, nodes }: LocalImage) {

@@ -34,7 +34,7 @@ async function findRunningServers(
   only?: TablesByServer,
 ) {
   const { signal, log } = context;
-  const { databases: field, pause = false, excludeVolumes, dumps } = connections.connection;
+  const { databases: field, pause, excludeVolumes, dumps } = connections.connection;
   const reached = await connections.reach(signal, log);
   const objects = await readCluster(reached, ['volumes'], [], signal);
   const needsFolders =

@@ -3,6 +3,7 @@ import { RunHelpers } from '../helperContainers/runHelpers';
 import type { RunKind } from '../helperContainers/runJournal';
 import { ClusterEngines, type NodeEngine, type ReachedEngines } from './engines';
 import { swarmConnectionSchema, type SwarmConnection } from '../config/schema';
+import { DOCKER_TYPE } from '../typeNames';
 import { VOLUME_RETRY_DELAYS_MS } from './volumeRetries';
 import { Preparation } from './preparation';
 import type { Environment } from '../../../core/util/environment';
@@ -30,7 +31,10 @@ export class DockerConnections extends ClusterEngines {
     readonly openTempFile?: () => EncryptedTempFile,
   ) {
     super(cluster, env, state);
-    this.connection = swarmConnectionSchema.parse(cluster.connection);
+    const connection = swarmConnectionSchema.parse(cluster.connection);
+    // The type Docker has no such field, and its projects' secrets have their own.
+    this.connection =
+      cluster.system === DOCKER_TYPE ? { ...connection, secretValues: false } : connection;
   }
 
   /** The engine is asked once. */

@@ -84,9 +84,9 @@ export const swarmConnectionSchema = z.object({
   ),
   secretValues: z
     .boolean()
-    .optional()
+    .default(true)
     .describe(
-      "Whether encrypted backups contain the values of the swarm's secrets, which are read in running tasks. New clusters have it.",
+      "Whether encrypted backups contain the values of the swarm's secrets, which are read in running tasks.",
     ),
   swarmFolder: z
     .string()

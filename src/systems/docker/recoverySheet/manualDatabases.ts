@@ -1,10 +1,7 @@
 /* The commands of the recovery sheet for databases that need a log or a dump besides their files. */
 import type { ManualStep } from '../../../core/ports';
 import { stop } from '../../../core/recovery/fetchCommands';
-import { valueAt } from '../../shared/jsonValues';
 import { joinPieces } from './manualFolders';
-
-export const dumpsDatabases = (connection: unknown) => Boolean(valueAt(connection, 'databases'));
 
 /** Prints the manifest's entry of each dump or log that must be loaded. @param node in the shell. Default: all nodes */
 function dumpsOn(node: string | undefined): string {
@@ -42,9 +39,7 @@ export const OTHER_NODES_NOTE =
   ' The dumps of each other node must be loaded there. The step that starts the stacks says how to confirm that.';
 
 /** Keeps a server from starting without its files. It would create an empty database. */
-export function assertLoaded(connection: unknown, node?: string): string {
-  if (!dumpsDatabases(connection))
-    return `! grep -qE '"hasFiles": false|"loads": [[]$' parts/{manifest,summary}.json || ${stop('This backup has databases that were not loaded. Use a sheet that was printed with dumps turned on, or Cluster Backup.')}`;
+export function assertLoaded(node?: string): string {
   return `dumps=$(${dumpsOn(node)}) && ! jq -r .folder <<<"$dumps" | while read -r folder; do
   [ -f "parts/$folder/loaded" ] || echo "Not loaded: $folder. To start without it, or if it is loaded: touch parts/$folder/loaded"
 done | grep . || ${stop('Repeat the step that loads the databases.')}`;

@@ -1,5 +1,5 @@
 import type { ManualRestore, ManualStep } from '../../../core/ports';
-import { assertLoaded, dumpsDatabases, loadStep } from './manualDatabases';
+import { assertLoaded, loadStep } from './manualDatabases';
 import { FILE_FUNCTIONS, FOLDER_COMMANDS, TOOLS_NEED } from './manualFolders';
 import { localDockerCommand, swarmManualRestoreSteps } from './manualSwarm';
 import { DUMPS_STEP, onlyWithData, SNAPSHOTS_STEP } from './manualData';
@@ -81,12 +81,12 @@ for file in parts/definitions/containers/"$machine"/*.json; do
 done`,
       note: `If a name is another image, the next step runs that image on your data. To prevent this: \`${docker} tag IMAGE NAME\`.`,
     },
-    ...(dumpsDatabases(connection) ? [loadStep(docker, '$machine')] : []),
+    loadStep(docker, '$machine'),
     {
       title: 'Start the projects that were running',
       commands: onlyWithData(
         hasRepositories,
-        `${assertLoaded(connection, '$machine')}
+        `${assertLoaded('$machine')}
 for file in parts/definitions/networks/"$machine"/*.json; do
   name=$(jq -r 'select(.Driver == "bridge" and .Labels."com.docker.compose.project" == null).Name' "$file")
   [ -z "$name" ] || ${docker} network inspect "$name" &>/dev/null || ${docker} network create "$name"

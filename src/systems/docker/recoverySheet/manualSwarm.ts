@@ -1,7 +1,7 @@
 import type { ManualRestore, ManualStep, ManualNeed } from '../../../core/ports';
 import { markdownCode, shellWord } from '../../../text/escape';
 import { engineEntries } from '../engine/connectionFields';
-import { assertLoaded, dumpsDatabases, loadStep, OTHER_NODES_NOTE } from './manualDatabases';
+import { assertLoaded, loadStep, OTHER_NODES_NOTE } from './manualDatabases';
 import { FILE_FUNCTIONS, FOLDER_COMMANDS, joinPieces, TOOLS_NEED } from './manualFolders';
 import { DUMPS_STEP, onlyWithData, SNAPSHOTS_STEP } from './manualData';
 import { block, stop } from '../../../core/recovery/fetchCommands';
@@ -17,8 +17,7 @@ export function swarmManualRestoreSteps({
   const docker = dockerCommand(connection, env);
   const hasFolders = backup?.folders?.some(({ undecided }) => undecided === undefined);
   const local = localDockerCommand(connection);
-  const load = (command: string, node: string) =>
-    dumpsDatabases(connection) ? [loadStep(command, node, OTHER_NODES_NOTE)] : [];
+  const load = (command: string, node: string) => loadStep(command, node, OTHER_NODES_NOTE);
   const onManager = hasRepositories
     ? `[ "$filled" = "$(${docker} info --format '{{.ID}}')" ] || ${stop('The volumes of this manager were not filled. Run all steps on its machine.')}\n`
     : '';
@@ -31,7 +30,7 @@ export function swarmManualRestoreSteps({
         ...engineNeeds(connection),
       ],
     },
-    ...(hasRepositories ? [...stepsOnEachNode(local), ...load(local, '$machine')] : []),
+    ...(hasRepositories ? [...stepsOnEachNode(local), load(local, '$machine')] : []),
     {
       title: 'Make the engine a manager, if it is in no swarm',
       commands: `${docker} info --format '{{.Swarm.LocalNodeState}}' | grep -qx active || ${docker} swarm init`,
@@ -66,13 +65,13 @@ done`,
       : [
           volumesStep(docker),
           ...(hasFolders ? [FOLDERS_STEP] : []),
-          ...load(docker, '${node:-$machine}'),
+          load(docker, '${node:-$machine}'),
         ]),
     {
       title: 'Start the stacks',
       commands: onlyWithData(
         hasRepositories,
-        `${onManager}${assertLoaded(connection)}
+        `${onManager}${assertLoaded()}
 for file in parts/stacks/*.compose.yaml; do
   [ -f "$file" ] || continue
   ${docker} stack deploy --compose-file "$file" "$(basename "$file" .compose.yaml)"

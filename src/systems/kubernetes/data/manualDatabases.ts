@@ -49,6 +49,6 @@ while read -r field at in place id repository snapshot path <&3; do
 done 3<<<"$list"
 exit $failed
 )`,
-    note: 'This is for backups with `"databases"`. PostgreSQL needs its log besides its files, and some databases come back from a dump. Copy the files first. Nothing may run on these claims yet. A claim that has the files of a server is kept, so skip a claim whose disk is not lost. If an image needs a pull secret, create that first.',
+    note: 'PostgreSQL needs its log besides its files, and some databases come back from a dump. Copy the files first. Nothing may run on these claims yet. A claim that has the files of a server is kept, so skip a claim whose disk is not lost. If an image needs a pull secret, create that first.',
   };
 }

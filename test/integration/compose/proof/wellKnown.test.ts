@@ -65,7 +65,7 @@ describe('Five projects shaped like well-known ones @repeatable', function () {
     const cli = new CliWorkspace(join(machine.site.folder, 'cli'), { PASSPHRASE });
     const encryption = { passphrase: { env: 'PASSPHRASE' } };
     const configure = ({ host }: RunningEngine) =>
-      cli.configure({ home: { system: 'docker', host, encryption, databases: true } });
+      cli.configure({ home: { system: 'docker', host, encryption, pause: false } });
     const expected = await readState();
     await configure(machine.engine);
     const { id } = outputSchemas.create.parse(await cli.json(['create', 'home'])).backup.manifest;

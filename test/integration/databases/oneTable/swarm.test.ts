@@ -72,7 +72,7 @@ describe('One table on a worker that only the relay reaches @repeatable', () => 
     await sql('shop', 'INSERT INTO customers SELECT generate_series(1, 100000)');
     cli = new CliWorkspace(folder.path);
     await cli.configure({
-      prod: { system: 'swarm', host: manager.host, databases: true, relay: true },
+      prod: { system: 'swarm', host: manager.host, relay: true },
     });
     const created = await cli.json(['backup', 'prod', '--no-part', 'images']);
     backup = outputSchemas.create.parse(created).backup.manifest.id;

@@ -44,7 +44,7 @@ export class DatabaseMachine {
     const { host } = this.machine.engine;
     // A busy machine needs longer than the default pause for a server's files, which are then read live.
     const timeouts = { pause: 120 };
-    const shop = { system: 'docker', host, databases: true, pause: true, timeouts, ...fields };
+    const shop = { system: 'docker', host, timeouts, ...fields };
     return this.cli.configure({ shop });
   }
 

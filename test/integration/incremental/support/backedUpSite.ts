@@ -32,7 +32,7 @@ export const only = (...ids: string[]): RestoreChoices => ({
 export type BackedUpSite = Awaited<ReturnType<typeof makeBackedUpSite>>;
 
 /** Backs up two volumes, a mounted folder and file, and a dump of the container `db`. Call `site.remove` at the end. */
-export async function makeBackedUpSite() {
+export async function makeBackedUpSite({ hasDefaults = false } = {}) {
   await ensureDebianPackage('attr', 'setfattr', noLog);
   const site = await IncrementalSite.make();
   const machine = join(site.fixture.folder, 'machine');
@@ -47,6 +47,7 @@ export async function makeBackedUpSite() {
     ...['-l', 'cluster-backup.dump=echo dumped', '-l', 'cluster-backup.load=cat > /loaded'],
     ...['shell:1', 'sleep', '9999'],
   );
+  site.cluster.hasDefaults = hasDefaults;
   site.configure({ folders: { include: [machine], exclude: ['cache/'] } });
   const backup = await site.backUp({ mode: 'live' });
   const at = new CliWorkspace(site.fixture.folder, { KEY: PASSPHRASE });

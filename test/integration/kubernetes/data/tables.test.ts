@@ -87,7 +87,7 @@ describe('Tables and single databases on Kubernetes @repeatable', function () {
 
   it('loads staging in a cluster that lacks the namespace, and backs up no databases', async () => {
     await cluster.kubectl(['delete', 'ns', 'kiosk']);
-    await site.configure({ databases: undefined });
+    await site.configure({ databases: false });
     await restore(backup, '--only', DATABASE, '--into', 'preview');
     assert.equal(await staging(COUNTS), '100000|0');
   });

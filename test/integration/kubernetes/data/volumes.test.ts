@@ -58,6 +58,9 @@ describe('The data of a Kubernetes claim @repeatable', () => {
       ...ENCRYPTED,
       ...onlyNamespaces('files'),
       incremental: true,
+      // The defaults.
+      databases: undefined,
+      pause: undefined,
     });
     saved = await filesIn(disk);
     backup = await site.backUp();

@@ -7,6 +7,7 @@ import { kubernetes } from '../../../../src/systems/kubernetes/definition';
 import { temporaryFolder } from '../../../programs/folders';
 import { ClusterSite } from '../../../support/clusterSite';
 import { type ArchiveContent, readArchive } from '../../../support/kubernetes/archives';
+import { FILES_ONLY } from '../../../support/filesOnly';
 
 export { ENCRYPTED, PASSPHRASE, type SiteBackup } from '../../../support/clusterSite';
 
@@ -30,6 +31,7 @@ export class KubernetesSite extends ClusterSite {
       kubeconfig,
       encryption: 'none',
       timeouts,
+      ...FILES_ONLY,
       ...fields,
     });
     await site.configure({});

@@ -49,7 +49,9 @@ describe('Docker Swarm: databases that are written to during a consistent backup
     at = new CliWorkspace(folder.path);
     // A busy machine may need longer than the default limit, and the volume would then be read live.
     const timeouts = { pause: 120 };
-    await at.configure({ prod: { system: 'swarm', host: engine.host, timeouts } });
+    await at.configure({
+      prod: { system: 'swarm', host: engine.host, timeouts, databases: false },
+    });
   });
   after(async () => {
     await engine.stop();

@@ -15,6 +15,7 @@ import { engineRequest } from '../../../support/swarm/engineApi';
 import { run } from '../../../programs/processes';
 import type { SwarmManifest } from '../../../../src/systems/docker/archive/layout';
 import { formatById } from '../../../../src/systems/formats';
+import { FILES_ONLY } from '../../../support/filesOnly';
 
 const silent = () => undefined;
 /** Delays between attempts. In production they add up to 15 seconds. */
@@ -51,7 +52,11 @@ export class AdapterFixture {
     const cluster = {
       name: 'prod',
       system: 'swarm',
-      connection: swarmConnectionSchema.parse(connection),
+      connection: swarmConnectionSchema.parse({
+        ...FILES_ONLY,
+        secretValues: false,
+        ...connection,
+      }),
       secrets: {},
     };
     const places = { state: this.state, ...(openTempFile && { openTempFile }) };

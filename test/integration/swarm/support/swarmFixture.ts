@@ -18,6 +18,7 @@ import type { Log, RunContext } from '../../../../src/core/ports';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { expectStored } from '../../../support/expectResult';
+import { FILES_ONLY } from '../../../support/filesOnly';
 import { engineRequest } from '../../../support/swarm/engineApi';
 
 /** Records log lines, so that tests can search them for secrets. */
@@ -41,6 +42,8 @@ export interface EngineHosts {
   fields?: Record<string, unknown>;
   /** Backups are encrypted with `PASSPHRASE`. */
   isEncrypted?: boolean;
+  /** Backups look for databases, may pause, and read secrets, as a user's do. */
+  hasDefaults?: boolean;
 }
 
 export interface RestoreTestOptions {
@@ -83,6 +86,7 @@ export class SwarmFixture {
         system: 'swarm',
         connection: swarmConnectionSchema.parse({
           host: engine.host,
+          ...(!engine.hasDefaults && { ...FILES_ONLY, secretValues: false }),
           ...engine.fields,
           ...(engine.engines === undefined ? {} : { engines: engine.engines }),
         }),

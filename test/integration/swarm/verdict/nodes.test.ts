@@ -72,7 +72,7 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
   });
 
   it('reports a secret without its value until that is acknowledged', async () => {
-    await configure('plain', { secretValues: true });
+    await configure('plain');
     await run('backup prod');
     const status = await run('status prod', 4);
     assert.match(status, /manage passphrase prod --turn-on", and back up/);
@@ -92,8 +92,8 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
     );
   });
 
-  it('reads no secret unless the configuration asks for it', async () => {
-    await configure('earlier', { encryption });
+  it('reads no secret while the configuration declines that', async () => {
+    await configure('earlier', { encryption, secretValues: false });
     await run('backup prod');
     assert.match(await run('status prod', 4), /manage allow prod secretValues/);
     await runPrinted(at, [printedBlock('docs/swarm.md', 'Back up the values of secrets')]);
@@ -138,7 +138,7 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
 
   it('is green after a scheduled backup with the values of secrets', async () => {
     const policy = { schedules: [{ interval: '1d', count: 2 }] };
-    await configure('scheduled', { encryption, secretValues: true, policy });
+    await configure('scheduled', { encryption, policy });
     const agent = startAgent(at);
     try {
       await agent.waitForOutput(/prod: made /);
@@ -149,7 +149,7 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
   });
 
   it('says where the data of a moved service is, with a command that moves it back', async () => {
-    await configure('moved', { encryption, secretValues: true });
+    await configure('moved', { encryption });
     await run('backup prod');
     await manager.docker('node', 'update', '--availability', 'drain', worker.hostname);
     await manager.docker(

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ResolvedCluster } from '../../../../src/runtime/cluster/resolvedCluster';
+import { swarmConnectionSchema } from '../../../../src/systems/docker/config/schema';
 import { askApproval, assertApproved } from '../../../../src/vscode/secrets/approvals';
 import type { Services } from '../../../../src/vscode/services';
 import { dismiss, isDismissal } from '../../../../src/vscode/ui/dismissal';
@@ -48,6 +49,16 @@ describe('Secrets and commands in a backup from the editor', () => {
     const { services, asked } = editor(false);
     await askApproval(services, cluster(), undefined);
     assert.deepEqual(asked, []);
+  });
+
+  it('need no approval for the values that are stored by default, until the encryption changes', async () => {
+    const { services } = editor(false);
+    const connection = swarmConnectionSchema.parse({ host: 'unix:///x' });
+    const connected = { ...cluster().connected, connection };
+    await assertApproved(services, cluster({ connected }), undefined);
+    const encryption = { kind: 'passphrase', passphrase: 'two' } as const;
+    const changed = assertApproved(services, cluster({ connected, encryption }), undefined);
+    await expectError(changed, 'editor.notAllowed');
   });
 
   it('include another image of restic and a bucket, but not the defaults', async () => {
