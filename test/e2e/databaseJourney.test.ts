@@ -134,9 +134,8 @@ describe('A person who has lost a table @repeatable', function () {
     await workbench.pick('CSV');
     const file = join(workbench.workspace, 'customers.csv');
     await workbench.chooseFile(file, 'OK');
-    await workbench.notification(/Saved customers\.csv.*1 value.*formula/);
-    await workbench.screenshot('csv-with-formula');
-    assert.equal(await readFile(file, 'utf8'), 'column1\n@Ada\nGrace\n');
+    await workbench.notification(/Saved customers\.csv/);
+    assert.equal(await readFile(file, 'utf8'), "column1\n'@Ada\nGrace\n");
     await workbench.hideNotifications();
   });
 

@@ -3,7 +3,6 @@ import { randomUUID } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
-import { CsvFormulas, FORMULA_ADVICE } from '../../core/model/csvFormulas';
 import { isDumpId } from '../../core/model/dumpId';
 import { TABLE_FORMATS, type TableFormat, tableFormatsOf } from '../../core/model/tableFormats';
 import { findPart } from '../../core/model/tablePaths';
@@ -122,10 +121,9 @@ async function sendTable(cli: Cli, table: SavedTable, write: WriteBytes): Promis
   const { source, decryption, path, format } = table;
   const cluster = await startingCluster(cli, source, table.to);
   const operations = await cli.operations();
-  const formulas = new CsvFormulas();
   // The next parts arrive before the first is written.
   let written = Promise.resolve();
-  const to = formulas.watching(format, (bytes) => (written = written.then(() => write(bytes))));
+  const to: WriteBytes = (bytes) => (written = written.then(() => write(bytes)));
   const request = { source: source.ref, decryption, cluster, path, format, to };
   try {
     await operations.saveTable(request, cli.context);
@@ -133,6 +131,4 @@ async function sendTable(cli: Cli, table: SavedTable, write: WriteBytes): Promis
     await Promise.allSettled([written]);
     throw await withPathHelp(cli, request, path, error);
   }
-  const { finding } = formulas;
-  if (finding !== undefined) cli.out.alert(`The CSV contains ${finding}. ${FORMULA_ADVICE}`);
 }

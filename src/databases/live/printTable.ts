@@ -1,5 +1,6 @@
 import { pathNotFoundError } from '../../core/contents/errors';
 import { coreErrors, hasCode } from '../../core/errors';
+import { escapeFormulas } from '../../core/model/csvFormulas';
 import { tableFormatsOf } from '../../core/model/tableFormats';
 import { findPart } from '../../core/model/tablePaths';
 import type { DatabaseSource, PrintedTable, RunContext } from '../../core/ports';
@@ -34,7 +35,8 @@ export async function printTable(
     const selections = [{ database, tables: [table] }];
     await withSavedServer(site, saved, contents, selections, context, async ({ connection }) => {
       const engine = await liveEngineOf(connection.type);
-      for await (const chunk of engine.print(connection, { database, name: table }, format))
+      const printed = engine.print(connection, { database, name: table }, format);
+      for await (const chunk of format === 'csv' ? escapeFormulas(printed) : printed)
         await write(chunk);
     });
   } catch (error) {

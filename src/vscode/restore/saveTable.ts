@@ -1,5 +1,4 @@
 import { posix } from 'node:path';
-import { CsvFormulas, FORMULA_ADVICE } from '../../core/model/csvFormulas';
 import { tableFormatsOf } from '../../core/model/tableFormats';
 import { findPart } from '../../core/model/tablePaths';
 import type { DecryptionSecrets, SnapshotReport } from '../../core/ports';
@@ -38,18 +37,11 @@ export async function saveTable(
   const file = await askWhereToSave(ui, `${name}.${format}`, { title, saveLabel: 'Save' });
   const request = { source: source.ref, cluster: entry.config, path, format };
   const save = async (decryption: DecryptionSecrets) => {
-    const formulas = new CsvFormulas();
-    await receiveFile(file.fsPath, (write) => {
-      const to = formulas.watching(format, write);
-      return runOperation(services, entry, title, 'saveTable', { ...request, decryption, to });
-    });
-    const saved = `Saved ${posix.basename(file.path)}, not encrypted`;
-    const { finding } = formulas;
-    if (finding === undefined) notify(ui.info, `${saved}.`, ['Open', 'vscode.open', file]);
-    else {
-      const message = { text: `${saved}, with ${finding}.`, next: FORMULA_ADVICE };
-      notify(ui.warn, message, ['Open as Text', 'vscode.open', file]);
-    }
+    await receiveFile(file.fsPath, (to) =>
+      runOperation(services, entry, title, 'saveTable', { ...request, decryption, to }),
+    );
+    const saved = `Saved ${posix.basename(file.path)}, not encrypted.`;
+    notify(ui.info, saved, ['Open', 'vscode.open', file]);
   };
   await withDecryption(services, entry, source.name, source.configured, save);
 }

@@ -43,7 +43,6 @@ describe('A dropped table of a cluster on a server', () => {
       onLaptop(laptop, `export shop saved --only ${DATABASE}/${table} --format csv`);
     const { code, err } = await save('orders');
     assert.equal(code, 0, err);
-    assert.doesNotMatch(err, /formula/);
     const lines = Array.from({ length: ROWS }, (_, at) => `${at + 1}\n`);
     const text = await readFile(join(laptop.home, 'saved/orders.csv'), 'utf8');
     assert.ok(text === `id\n${lines.join('')}`, text.slice(-100));
@@ -51,14 +50,14 @@ describe('A dropped table of a cluster on a server', () => {
     assert.deepEqual(await readdir(join(laptop.home, 'saved')), ['orders.csv']);
   });
 
-  it('keeps a value that a spreadsheet would run, and warns about it', async () => {
+  it('has no value that a spreadsheet would run, and keeps a negative number', async () => {
     const { code, out, err } = await onLaptop(
       laptop,
       `cat shop ${DATABASE}/carts --format csv --quiet`,
     );
     assert.equal(code, 0, err);
-    assert.equal(out, 'note,amount\n=1+1,-5\n');
-    assert.match(err, /^Warning: .*\b1 value\b.*formula/m);
+    assert.equal(out, "note,amount\n'=1+1,-5\n");
+    assert.doesNotMatch(err, /Warning/);
   });
 
   it('is offered with a command that names the server', async () => {

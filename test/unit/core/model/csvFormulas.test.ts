@@ -1,33 +1,48 @@
 import assert from 'node:assert/strict';
-import { CsvFormulas } from '../../../../src/core/model/csvFormulas';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { escapeFormulas } from '../../../../src/core/model/csvFormulas';
 
-/** Each byte arrives alone, because a stream may be cut anywhere. */
-function formulasIn(csv: string): CsvFormulas {
-  const formulas = new CsvFormulas();
-  for (const byte of Buffer.from(csv)) formulas.add(Uint8Array.of(byte));
-  return formulas;
+/** A stream may be cut anywhere, so the result must be the same for each size of its chunks. */
+async function assertEscaped(csv: string, expected: string, sizes = [1, 3, 1 << 16]) {
+  const bytes = Buffer.from(csv);
+  for (const size of sizes) {
+    const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
+      bytes.subarray(at * size, (at + 1) * size),
+    );
+    const escaped = await text(escapeFormulas(Readable.from(chunks)));
+    assert.ok(escaped === expected, escaped.slice(0, 100));
+  }
 }
 
-describe('The formulas in a CSV file', () => {
-  it('are the values that begin like one, with or without quotes', () => {
-    const plain = ['=1+1', '+1+1', '-2+3', '@SUM(A1)', '\tx', '-Infinity', '-1.5e+10+A1'];
-    const quoted = ['"=1,1"', '"\r=1"', '"=A1&""x"""', '"-1""2"', `"-${'1'.repeat(500)}+A1"`];
-    for (const value of [...plain, ...quoted])
-      assert.equal(formulasIn(`a,${value},b\n`).count, 1, value);
+describe('An exported CSV', () => {
+  it('has an apostrophe before each value that begins like a formula, also in its header', async () => {
+    for (const value of [
+      '=1+1',
+      '+1+1',
+      '-2+3',
+      '@SUM(A1)',
+      '\tx',
+      '-Infinity',
+      '-1e+10+A1',
+      '-E5',
+    ])
+      await assertEscaped(`${value},b\na,${value}`, `'${value},b\na,'${value}`);
+    for (const value of ['=1,1', '\r=1', '=A1&""x""', '-1""2', `-${'1'.repeat(500)}+A1`])
+      await assertEscaped(`a,"${value}",b\r\n`, `a,"'${value}",b\r\n`);
   });
 
-  it('are no numbers, and no text that has such a character further on', () => {
-    const numbers = ['-5', '+5', '"-5"', '-0.25', '-.5', '-1.5E-10', `-${'9'.repeat(500)}`];
+  it('keeps numbers, and text that has such a character further on', async () => {
+    const numbers = ['-5', '+5', '"-5"', '-0.25', '-.5', '-1.5E-10', '"-$1,200.50"'];
     const texts = ['', '""', '-', 'a=1', 'ü@b', '"a,=1"', '"a\n=1"', '"""=1"', '"a"",=1"'];
-    for (const value of [...numbers, ...texts]) {
-      const formulas = formulasIn(`${value},${value}\r\n`);
-      assert.equal(formulas.count, 0, value);
-      assert.equal(formulas.finding, undefined);
+    for (const value of [...numbers, `-${'9'.repeat(500)}`, ...texts]) {
+      const csv = `${value},${value}\r\n`;
+      await assertEscaped(csv, csv);
     }
   });
 
-  it('are counted, with the row of the first as a spreadsheet shows it', () => {
-    const { count, firstRow } = formulasIn('id,note\n1,"two\nlines"\n2,=1\n=3,=4\n');
-    assert.deepEqual({ count, firstRow }, { count: 3, firstRow: 3 });
+  it('is escaped once in a value that is too long to wait for', async () => {
+    const long = `-${'1'.repeat(200_000)}${'='.repeat(200_000)}`;
+    await assertEscaped(`${long},=1\n`, `'${long},'=1\n`, [4096, 1 << 20]);
   });
 });
