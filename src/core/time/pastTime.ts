@@ -8,7 +8,7 @@ const DAY = 86_400_000;
 const TIME_PATTERN =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(?:\.\d{1,9})?)? ?(Z|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)?)?$/i;
 /** As our own output names a zone: `(Europe/Berlin)`. */
-export const NAMED_ZONE = / \(?([A-Za-z]+\/[\w/+-]+|(?<=\()UTC)\)?$/;
+const NAMED_ZONE = / \(?([A-Za-z]+\/[\w/+-]+|(?<=\()UTC)\)?$/;
 /** As in the name of a backup's file. */
 const COMPACT_TIME = /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)$/;
 const AGE = /^(\d+)([mhdw])$/;
@@ -39,15 +39,9 @@ export interface PastTime {
  * This module loads a large library, so commands that can do without it use `await import()`.
  *
  * @param zone applies unless the text has `Z`, an offset or the name of a zone
- * @param zoneOfWords applies instead to a text that is not in ISO 8601; only for what released scripts mean
  */
-export function parsePastTime(
-  typed: string,
-  zone: string,
-  now: Date,
-  zoneOfWords = zone,
-): PastTime | TimeProblem {
-  const read = readTime(typed, zone, now, zoneOfWords);
+export function parsePastTime(typed: string, zone: string, now: Date): PastTime | TimeProblem {
+  const read = readTime(typed, zone, now);
   if ('problem' in read) return read;
   const { text, words, used } = read;
   return (
@@ -62,7 +56,7 @@ export function parsePastTime(
 
 /** Reads a time like `parsePastTime`, but prefers the future. Returns the last moment of its day in UTC. */
 export function parseDayEnd(typed: string, now: Date): Date | undefined {
-  const read = readTime(typed, 'UTC', now, 'UTC');
+  const read = readTime(typed, 'UTC', now);
   if ('problem' in read) return undefined;
   const { words, used } = read;
   const times =
@@ -81,7 +75,6 @@ function readTime(
   typed: string,
   zone: string,
   now: Date,
-  zoneOfWords: string,
 ): { text: string; words: TimeWords; used: string } | TimeProblem {
   const whole = typed.trim().replace(/\s+/g, ' ');
   const [, named] = NAMED_ZONE.exec(whole) ?? [];
@@ -91,7 +84,7 @@ function readTime(
   }
   const text = whole.replace(NAMED_ZONE, '').replace(COMPACT_TIME, '$1-$2-$3:$4:$5');
   const iso = TIME_PATTERN.exec(text);
-  const used = named ?? (iso === null ? zoneOfWords : zone);
+  const used = named ?? zone;
   if (hasAmbiguousDate(text)) {
     const message = `The day and the month in "${text}" can be read in either order.`;
     return { problem: { message, next: 'Write the date like "3 Apr 2026" or 2026-04-03.' } };

@@ -75,7 +75,7 @@ describe('The command line in daily use', function () {
     assert.deepEqual(await ids('--since', '1h', 'test'), ['nightly']);
     assert.deepEqual(await ids('--since', '1 hour ago', '--at', 'now', 'test'), ['nightly']);
     assert.deepEqual(await ids('--at', 'yesterday 00:00'), []);
-    assert.deepEqual(await ids('--since', '2999-01-01'), []);
+    assert.deepEqual(await ids('--since', 'now'), []);
     assert.equal((await at.run(['list', '--since', 'soon'])).code, 2);
   });
 

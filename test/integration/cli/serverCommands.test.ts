@@ -94,11 +94,11 @@ describe('Secrets, times and downloads of commands on a server', () => {
     assert.match(await run('manage passphrase prod'), /current passphrase\n.*previous passphrase/);
   });
 
-  it('reads the times of a script in the zone of the laptop', async () => {
+  it('reads the times of a script in the cluster’s zone, not in that of the laptop', async () => {
     Object.assign(laptop.env, { TZ: 'Asia/Tokyo' });
     assert.match(
       await run('list prod --since "2020-01-02 12:00" --at "3 Jan 2020 13:00"'),
-      /since .*03:00.* until .*04:00/,
+      /since .*12:00.* until .*13:00/,
     );
   });
 

@@ -64,22 +64,18 @@ describe('--at', () => {
     assert.match(err, /from 2026-11-18 12:00:00Z, .* before 2026-11-20 10:00:00 \(UTC\)/);
   });
 
-  it('reads words in the cluster’s zone, but not silently if the machine has another', async () => {
+  it('reads words in the cluster’s zone, in a script as in a terminal', async () => {
     const zone = process.env['TZ'] ?? machineZone();
     process.env['TZ'] = 'Asia/Tokyo';
     try {
       const argv = ['show', 'prod', '--at', '20 Nov 10:00'];
-      const { err } = await run(argv, { backups, typed: '' });
-      assert.match(err, /Warning:.*If you mean 2026-11-20 10:00:00 \(Asia\/Tokyo\)/);
-      assert.match(err, /before 2026-11-20 10:00:00 \(UTC\)/);
-      assert.match((await run(argv, { backups })).err, /In a script.* 01:00:00 \(UTC\)\. Name/);
-      // It is 21:00 in Tokyo, so this time is in the future only in the cluster's zone.
-      const evening = argv.with(3, 'today 20:00');
-      assert.match((await run(evening, { backups })).err, /In a script.* 11:00:00 \(UTC\)\. Name/);
-      const refused = await run(evening, { backups, typed: '' });
-      assert.match(refused.err, /in the future[^]*20:00:00\s+\(Asia\/Tokyo\)/);
-      for (const same of ['2 hours ago', '2026-11-20 10:00', 'yesterday 14:00 UTC'])
-        assert.doesNotMatch((await run(argv.with(3, same), { backups })).err, /In a script/, same);
+      for (const options of [{ backups }, { backups, typed: '' }]) {
+        const { err } = await run(argv, options);
+        assert.match(err, /before 2026-11-20 10:00:00 \(UTC\)/);
+        assert.doesNotMatch(err, /Tokyo|In a script/);
+        // It is 21:00 in Tokyo, so this time is in the future only in the cluster's zone.
+        assert.match((await run(argv.with(3, 'today 20:00'), options)).err, /in the future/);
+      }
       const named = await run(argv.with(3, '2026-11-20 10:00:00 (Asia/Tokyo)'), { backups });
       assert.match(named.err, /before 2026-11-20 01:00:00 \(UTC\)/);
     } finally {
@@ -276,24 +272,20 @@ describe('list', () => {
     assert.deepEqual(periods, [
       { timeZone: 'UTC', since: '2026-11-20T00:00:00.000Z', at: '2026-11-20T14:00:00.000Z' },
     ]);
-    for (const text of ['banana 2026', 'tomorrow'])
+    for (const text of ['banana 2026', 'tomorrow', '03/04/2026', '2999-01-01'])
       assert.equal((await list('--since', text)).code, 2, text);
-    // Released versions accepted these.
-    for (const text of ['03/04/2026', 'Thu Nov 19 10:00:00 EST 2026', '2026-11-19T10:00:00Z'])
+    for (const text of ['Thu Nov 19 10:00:00 UTC 2026', '2026-11-19T10:00:00Z'])
       assert.equal((await list('--since', text)).code, 0, text);
   });
 
-  it('keeps what a date of --since meant to scripts, and warns', async () => {
+  it('reads a date of --since in the cluster’s zone, also in a script', async () => {
     const config = { clusters: [cluster({ policy: { timeZone: 'Pacific/Chatham' } })] };
     const list = (text: string) => run(['list', '--json', '--since', text], { backups, config });
-    for (const text of ['2026-11-19', '2026-11-19T10:00', 'Nov 19, 2026']) {
+    for (const text of ['2026-11-19', '2026-11-19T00:00', 'Nov 19, 2026']) {
       const { out, err } = await list(text);
-      assert.match(err, /In a script, .*Name its zone/s, text);
-      assert.ok(out.includes(`"${new Date(text).toISOString()}"`), text);
-      assert.equal((await list(`${text} (Pacific/Chatham)`)).code, 0, text);
+      assert.doesNotMatch(err, /Warning/, text);
+      assert.ok(out.includes('"2026-11-18T10:15:00.000Z"'), text);
     }
-    for (const text of ['2026-11-19 10:00:00Z', '2999-01'])
-      assert.ok((await list(text)).out.includes(`"${new Date(text).toISOString()}"`), text);
   });
 
   it('shows each state once at its time, and marks an unknown time', async () => {

@@ -65,15 +65,6 @@ describe('A time in words', () => {
     assert.equal(wallTimeText(read('yesterday').start, BERLIN), '2026-12-19 00:00:00');
   });
 
-  it('can be in another zone than a time in ISO 8601, for released scripts', () => {
-    const zoneOf = (text: string) => {
-      const parsed = parsePastTime(text, 'UTC', new Date(NOW), BERLIN);
-      return 'time' in parsed && [parsed.zone, new Date(parsed.time).getUTCHours()];
-    };
-    assert.deepEqual(zoneOf('19 Dec 14:00'), [BERLIN, 13]);
-    assert.deepEqual(zoneOf('2026-12-19 14:00'), ['UTC', 14]);
-  });
-
   it('is refused unless all of it is understood, and exact', () => {
     for (const text of [
       ...['banana 14:00', '14:00 banana', '2 hours ago 14:00', '10:00-11:00', '25:00', '30 Feb'],
