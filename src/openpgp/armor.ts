@@ -1,29 +1,22 @@
 import { openpgpErrors } from './errors';
 import { endsEarlyError } from './byteSource';
+import { skimText, textDecoderFor } from '../core/util/textEncoding';
 
 const BEGIN = '-----BEGIN PGP MESSAGE-----';
 const MAX_LINE_LENGTH = 1 << 16;
 /** The limit for consecutive bytes without encrypted data: headers, empty lines and trailing text. */
 const MAX_OTHER_BYTES = 4 << 20;
 
-/** Drops the zero bytes of UTF-16, in which PowerShell saves a program's output. */
-function decodeAscii(bytes: Uint8Array): string {
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
-  return text.includes('\0') ? text.replaceAll('\0', '') : text;
-}
-
 /** Whether the bytes start an ASCII-armored message. 64 bytes are enough. */
 export function isArmored(head: Uint8Array): boolean {
-  // A byte-order mark may come first, in any encoding.
-  return /^[\xEF\xBB\xBF\xFE\xFF]*\s*-----BEGIN PGP MESSAGE-----/.test(
-    decodeAscii(head.subarray(0, 64)),
-  );
+  return skimText(head.subarray(0, 64)).trimStart().startsWith(BEGIN);
 }
 
 /**
  * Removes the armor (RFC 4880 section 6.2). Its checksum is ignored, because the content has a stronger one. As with
  * gpg, text may follow, but another message may not.
  *
+ * @param armored its first chunk is what `isArmored` has accepted
  * @throws `openpgp.damaged`
  */
 export async function* dearmor(
@@ -58,8 +51,10 @@ async function* splitLines(
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<{ lines: string[]; bytes: number }, void, undefined> {
   let rest = '';
+  let decoder: TextDecoder | undefined;
   for await (const chunk of chunks) {
-    const lines = decodeAscii(chunk).split('\n');
+    decoder ??= textDecoderFor(chunk);
+    const lines = decoder.decode(chunk, { stream: true }).split('\n');
     lines[0] = rest + (lines[0] ?? '');
     rest = lines.pop() ?? '';
     // Armor has short lines, so this is other text.

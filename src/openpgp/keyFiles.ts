@@ -2,6 +2,7 @@ import type { Key } from 'openpgp';
 import { messageOf } from '../core/errors';
 import type { KeySource } from '../core/ports';
 import type { openpgpErrors } from './errors';
+import { skimText } from '../core/util/textEncoding';
 
 /** A key, and its name in messages: its ID, its owner and its file. */
 export interface NamedKey {
@@ -12,8 +13,7 @@ export interface NamedKey {
 const KEY_BLOCK = /^(PUBLIC|PRIVATE) KEY BLOCK-----([\s\S]*?)-----END PGP \1 KEY BLOCK-----/;
 
 /**
- * Reads all keys of a text or a file. Armor may be indented or quoted in an email, in any encoding that keeps ASCII
- * readable. A file may also be binary.
+ * Reads all keys of a text or a file. Armor may be indented or quoted in an email. A file may also be binary.
  *
  * @throws the error that `createError` returns
  */
@@ -52,8 +52,7 @@ function startsWithKeyPacket([first = 0]: Uint8Array): boolean {
 
 /** Decodes the armored key blocks. A block without an end gives undefined. */
 function decodeKeyBlocks(bytes: Uint8Array): (Buffer | undefined)[] {
-  // In UTF-16, each character of the armor has a zero byte next to it.
-  const text = Buffer.from(bytes).toString('latin1').replaceAll('\0', '');
+  const text = skimText(bytes);
   // Split first, so that a block without an end is not searched to the end of the file.
   return text.split('-----BEGIN PGP ').flatMap((part) => {
     const inner = KEY_BLOCK.exec(part)?.[2];

@@ -6,13 +6,8 @@ import { configErrors } from '../core/config/configErrors';
 import { type UserFolders, serverListFile } from '../host/environment/userFolders';
 import { readConfigText } from '../runtime/setup/configFiles';
 import { editConfig } from '../core/config/edit';
-import {
-  encodeText,
-  lineCounter,
-  nodeAt,
-  parseJsonc,
-  type TextProblem,
-} from '../core/config/textFile';
+import { lineCounter, nodeAt, parseJsonc, type TextProblem } from '../core/config/textFile';
+import { encodeText } from '../core/util/textEncoding';
 import { type ClusterBackupError, isClusterBackupError } from '../core/errors';
 import { tryReadJsonRecord, jsonRecordText, writePrivateFile } from '../host/fs/jsonRecord';
 import { parseServerAddress } from './address';
@@ -101,8 +96,8 @@ export async function readServers(folders: Folders): Promise<Server[]> {
 /** Keeps the file's comments and encoding. @param row -1 adds one @param server undefined removes the row */
 async function editRow(folders: Folders, row: number, server: Server | undefined): Promise<void> {
   const file = serverListFile(folders);
-  const { text = '[]\n', encoding = 'utf8' } = (await readConfigText(file)) ?? {};
-  await writePrivateFile(file, encodeText({ text: editConfig(text, [row], server), encoding }));
+  const { text = '[]\n', mark = null } = (await readConfigText(file)) ?? {};
+  await writePrivateFile(file, encodeText({ text: editConfig(text, [row], server), mark }));
 }
 
 /** Returns the listed server with this address, or else a new one with a free name. @throws `server.badAddress` */

@@ -16,6 +16,7 @@ import { detectArchiveProduct, isRaftProduct, otherSnapshotError } from './share
 import { snapshotErrors } from '../archives/snapshotErrors';
 import { isTar } from '../archives/tar/tarHeaders';
 import { tablesFormatInfo } from '../databases/safety/formatInfo';
+import { skimText } from '../core/util/textEncoding';
 
 const formats = [tablesFormatInfo, ...systems.flatMap(({ format }) => format ?? [])];
 
@@ -222,7 +223,7 @@ function packingOf(bytes: Buffer): Packing {
  * packet.
  */
 function isOpenPgp(bytes: Buffer): boolean {
-  if (/^\s*-----BEGIN PGP MESSAGE-----/.test(bytes.toString('latin1', 0, 64))) return true;
+  if (/^\s*-----BEGIN PGP MESSAGE-----/.test(skimText(bytes.subarray(0, 64)))) return true;
   const [first = 0, second = 0] = bytes;
   if ((first & 0x80) === 0) return false;
   const isNew = (first & 0x40) !== 0;

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { type Command, Option } from 'commander';
 import { STDIN } from '../../runtime/storage/stdinSource';
-import { decodeText } from '../../core/config/textFile';
+import { decodeText } from '../../core/util/textEncoding';
 import { defined } from '../../core/util/defined';
 import type { AskKey, RunContext } from '../../core/ports';
 import type { Cli } from '../cli';
@@ -45,12 +45,16 @@ export async function withKeys(cli: Cli, options: KeyOptions): Promise<Cli> {
 async function readKeysText(cli: Cli, { keysFile, keysEnv }: KeyOptions) {
   if (keysEnv !== undefined) return readSecretVariable(cli, keysEnv, '--keys-env');
   if (keysFile === undefined) return undefined;
-  if (keysFile !== STDIN) return decodeText(await readSecretFile(cli, keysFile)).text;
-  if (!cli.terminal.isTerminal.stdin) return decodeText(await readSecretFromStdin(cli)).text;
-  throw cliErrors.usage({
-    message: 'With --keys-file -, the terminal would show the keys that you type.',
-    next: 'Leave out --keys-file and --yes. You are then asked for each key.',
-  });
+  if (keysFile === STDIN && cli.terminal.isTerminal.stdin) {
+    throw cliErrors.usage({
+      message: 'With --keys-file -, the terminal would show the keys that you type.',
+      next: 'Leave out --keys-file and --yes. You are then asked for each key.',
+    });
+  }
+  const bytes = await (keysFile === STDIN
+    ? readSecretFromStdin(cli)
+    : readSecretFile(cli, keysFile));
+  return decodeText(bytes, 'The list of keys', cliErrors.usage).text;
 }
 
 /** If lines are labelled like "Unseal Key 1: …", the rest is a tool's other output, which may contain a token. */

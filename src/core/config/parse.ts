@@ -101,9 +101,6 @@ export function parseConfig(source: string, file: string, options: ParseOptions)
     return result;
   }
   const warn = reporterFor(result.warnings);
-  const invalidOffset = text.indexOf('\ufffd');
-  if (invalidOffset >= 0)
-    warn(invalidOffset, 'This character is not UTF-8: save the file as UTF-8.');
   parseClusters({ text, tree, file, options, lineOf, report, warn }, result.clusters);
   return result;
 }

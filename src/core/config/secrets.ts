@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { defined } from '../util/defined';
-import { decodeText } from './textFile';
+import { NOT_TEXT, skimText } from '../util/textEncoding';
 import type { PassphraseRule } from '../ports';
 
 /** A secret that a cluster needs, and where it comes from. */
@@ -119,9 +119,7 @@ export interface SecretText {
  */
 export function readSecret(raw: string | Uint8Array): SecretText {
   const isText = typeof raw === 'string';
-  const value = isText
-    ? raw.replace(/^\ufeff/, '').replace(/[\r\n]+$/, '')
-    : decodeText(raw).text.trim();
+  const value = isText ? raw.replace(/^\ufeff/, '').replace(/[\r\n]+$/, '') : skimText(raw).trim();
   const before = isText
     ? raw
     : Buffer.from(raw)
@@ -137,10 +135,10 @@ export function readSecret(raw: string | Uint8Array): SecretText {
 
 /** Returns a problem if the secret is badly encoded, or has a character that terminals and editors don't show. */
 export function secretProblem(value: string): string | undefined {
-  if (value.includes('\ufffd')) return 'is neither UTF-8 nor UTF-16';
+  if (value.includes('\ufffd') || value.includes('\0')) return NOT_TEXT;
   // Line breaks are allowed, because keys have several lines.
   // eslint-disable-next-line no-control-regex -- They are what is looked for.
-  const [hidden] = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f\u200b\u2060\ufeff]/.exec(value) ?? [];
+  const [hidden] = /[\x01-\x08\x0b\x0c\x0e-\x1f\x7f\u200b\u2060\ufeff]/.exec(value) ?? [];
   if (hidden === undefined) return undefined;
   const code = hidden.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
   return `contains an invisible character (U+${code})`;

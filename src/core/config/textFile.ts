@@ -7,54 +7,6 @@ import {
   printParseErrorCode,
 } from 'jsonc-parser';
 
-/** The encoding of a text file, which is kept when the file is written back. */
-export type TextEncoding = 'utf8' | 'utf8bom' | 'utf16le' | 'utf16be';
-
-export interface DecodedText {
-  /** Has no byte-order mark. Bytes that are neither UTF-8 nor UTF-16 become U+FFFD. */
-  text: string;
-  encoding: TextEncoding;
-}
-
-const BYTE_ORDER_MARK = '\ufeff';
-
-/**
- * Decodes UTF-8 with or without a byte-order mark, and UTF-16, which Windows PowerShell writes by default (`>` and
- * `Out-File`).
- */
-export function decodeText(bytes: Uint8Array): DecodedText {
-  const encoding = encodingOf(bytes);
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const text = {
-    utf8: () => buffer.toString('utf8'),
-    utf8bom: () => buffer.toString('utf8'),
-    utf16le: () => buffer.toString('utf16le'),
-    utf16be: () => swapByteOrder(buffer).toString('utf16le'),
-  }[encoding]();
-  return { text: text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text, encoding };
-}
-
-/** Encodes a text in the original encoding of its file. */
-export function encodeText({ text, encoding }: DecodedText): Buffer {
-  if (encoding === 'utf8') return Buffer.from(text);
-  if (encoding === 'utf8bom') return Buffer.from(BYTE_ORDER_MARK + text);
-  const bytes = Buffer.from(BYTE_ORDER_MARK + text, 'utf16le');
-  return encoding === 'utf16le' ? bytes : swapByteOrder(bytes);
-}
-
-function encodingOf([a, b, c]: Uint8Array): TextEncoding {
-  if (a === 0xef && b === 0xbb && c === 0xbf) return 'utf8bom';
-  if (b === undefined) return 'utf8';
-  // No text starts with U+0000, so a single zero in the first two bytes is half of a UTF-16 character.
-  if ((a === 0xff && b === 0xfe) || (a !== 0 && b === 0)) return 'utf16le';
-  if ((a === 0xfe && b === 0xff) || (a === 0 && b !== 0)) return 'utf16be';
-  return 'utf8';
-}
-
-function swapByteOrder(bytes: Buffer): Buffer {
-  return Buffer.from(bytes.subarray(0, bytes.length & ~1)).swap16();
-}
-
 /** Enough for some ten thousand clusters. */
 export const MAX_CONFIG_BYTES = 8 * 1024 * 1024;
 /** The deepest valid value, a policy's hook, has seven levels. */

@@ -1,4 +1,4 @@
-import { decodeText } from '../../core/config/textFile';
+import { skimText } from '../../core/util/textEncoding';
 import { open } from './retryingFs';
 
 /** The size limit for a file with certificates, a key or settings. All trusted certificates of a system take 200 kB. */
@@ -32,9 +32,9 @@ export function readSmallFile(
   return withFileTimeout(path, () => readUpTo(path, maxBytes), timeoutMs);
 }
 
-/** Reads a small file in any encoding of `decodeText`. @throws as `readSmallFile` */
+/** Reads a record or another program's settings, as `skimText` does. @throws as `readSmallFile` */
 export async function readSmallText(path: string, maxBytes?: number): Promise<string> {
-  return decodeText(await readSmallFile(path, maxBytes)).text;
+  return skimText(await readSmallFile(path, maxBytes));
 }
 
 /**

@@ -3,7 +3,7 @@ import { readdir, stat } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import tls, { type SecureContext } from 'node:tls';
-import { decodeText } from '../../core/config/textFile';
+import { skimText } from '../../core/util/textEncoding';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 
@@ -69,7 +69,7 @@ async function readPem(file: string | undefined): Promise<string> {
   if (!file) return '';
   try {
     if (!(await stat(file)).isFile()) return '';
-    return decodeText(await buffer(createReadStream(file, { end: MAX_FILE_BYTES }))).text;
+    return skimText(await buffer(createReadStream(file, { end: MAX_FILE_BYTES })));
   } catch {
     return '';
   }

@@ -2,12 +2,8 @@ import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { writeFileAtomic } from '../../host/fs/retryingFs';
 import { configErrors } from '../../core/config/configErrors';
-import {
-  type DecodedText,
-  decodeText,
-  encodeText,
-  MAX_CONFIG_BYTES,
-} from '../../core/config/textFile';
+import { MAX_CONFIG_BYTES } from '../../core/config/textFile';
+import { type DecodedText, decodeText, encodeText } from '../../core/util/textEncoding';
 import type { ParsedConfig } from '../../core/config/parse';
 import { FileLimitError, readSmallFile, unreadableReasonText } from '../../host/fs/smallFile';
 import { parseWithTypes } from './parseWithTypes';
@@ -35,8 +31,8 @@ export async function changeConfigFile(
   file: string,
   change: (text: string) => string | Promise<string>,
 ): Promise<void> {
-  const { text = '', encoding = 'utf8' } = (await readConfigText(file)) ?? {};
-  const after = encodeText({ text: await change(text), encoding });
+  const { text = '', mark = null } = (await readConfigText(file)) ?? {};
+  const after = encodeText({ text: await change(text), mark });
   try {
     await mkdir(dirname(file), { recursive: true });
     await writeFileAtomic(file, after);
@@ -51,8 +47,9 @@ export async function changeConfigFile(
  * @throws `config.unreadable`, `config.tooLarge`
  */
 export async function readConfigText(file: string): Promise<DecodedText | undefined> {
+  let bytes: Buffer;
   try {
-    return decodeText(await readSmallFile(file, MAX_CONFIG_BYTES));
+    bytes = await readSmallFile(file, MAX_CONFIG_BYTES);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     if (cause instanceof FileLimitError && cause.limit === 'size') {
@@ -62,4 +59,5 @@ export async function readConfigText(file: string): Promise<DecodedText | undefi
     }
     throw configErrors.unreadable({ message: `${file} ${unreadableReasonText(cause)}.`, cause });
   }
+  return decodeText(bytes, file, configErrors.unreadable);
 }

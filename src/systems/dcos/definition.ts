@@ -17,6 +17,7 @@ import {
 } from '../shared/http/questions';
 import { MARATHON_ENDING, MARATHON_FORMAT } from './marathon/layout';
 import { dcosCapabilities } from './capabilities';
+import { skimText } from '../../core/util/textEncoding';
 
 /** The questions of *Add Cluster* for DC/OS: the address of a master, and the login. */
 const dcosSetup: readonly SetupQuestion[] = [
@@ -79,15 +80,22 @@ const dcosSetup: readonly SetupQuestion[] = [
   },
 ];
 
-/** Matches the start of a Marathon export (see layout.ts). */
-const EXPORT_START = new RegExp(`^\\s*\\{\\s*"format":\\s*"${MARATHON_FORMAT}"`);
+/**
+ * Matches the start of a Marathon export (see layout.ts). Tools such as jq reorder its members, and the groups may be
+ * too long to look behind them.
+ */
+const EXPORT_START = new RegExp(
+  String.raw`^\s*\{\s*("(version|takenAt|address|dcosVersion|marathonVersion|sha256)"\s*:[^,]*,\s*)*` +
+    String.raw`("format"\s*:\s*"${MARATHON_FORMAT}"|"groups"\s*:\s*\{[^]*"(apps|pods)"\s*:)`,
+);
+const EXPORT_START_BYTES = 64 * 1024;
 
 const marathonFormatInfo: FormatInfo = {
   id: 'marathon',
   ending: MARATHON_ENDING,
   packing: 'text',
   identify: (head) =>
-    EXPORT_START.test(head.toString('latin1', 0, 256))
+    EXPORT_START.test(skimText(head.subarray(0, EXPORT_START_BYTES)))
       ? { id: 'marathon', title: 'Marathon export' }
       : undefined,
   load: async (loadFormats) =>

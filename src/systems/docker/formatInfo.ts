@@ -1,10 +1,12 @@
-import { decodeText } from '../../core/config/textFile';
+import { skimText } from '../../core/util/textEncoding';
 import type { FormatInfo } from '../../core/ports';
 import { nameField } from '../../archives/tar/tarHeaders';
 import { DOCKER_EXTENSION } from './typeNames';
 import { MANIFEST_MEMBER, SWARM_EXTENSION } from './archive/layout';
 
-const SERVICE_LIST_START = /^[\s[]*\{\s*"ID":[^]*"TaskTemplate":/;
+/** Any field of a service may come first, because tools such as jq reorder them. */
+const SERVICE_LIST_START =
+  /^[\s[]*\{\s*"(ID|Version|(Cre|Upd)atedAt|(Previous)?Spec|Endpoint|(Update|Service|Job)Status)"\s*:[^]*"TaskTemplate"\s*:/;
 
 /** The file format of both cluster types. See layout.ts. */
 export const archiveFiles: FormatInfo = {
@@ -27,7 +29,7 @@ export const archiveFiles: FormatInfo = {
       head.toString('latin1', 0, 8192),
     ),
   vendorFile: {
-    matches: (head) => SERVICE_LIST_START.test(decodeText(head).text),
+    matches: (head) => SERVICE_LIST_START.test(skimText(head)),
     toBackup: async (file) => (await import('./archive/serviceList')).archiveOfServiceList(file),
   },
   load: async () => (await import('./snapshotFormat')).swarmFormat,

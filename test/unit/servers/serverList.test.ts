@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { decodeText, encodeText } from '../../../src/core/config/textFile';
+import { decodeText, encodeText } from '../../../src/core/util/textEncoding';
 import { serverListFile } from '../../../src/host/environment/userFolders';
 import {
   addServer,
@@ -10,6 +10,7 @@ import {
   removeServer,
 } from '../../../src/servers/serverList';
 import { temporaryFolder } from '../../programs/folders';
+import { configErrors } from '../../../src/core/config/configErrors';
 
 const web = { name: 'web', address: 'ssh://web' };
 const mail = { name: 'mail', address: 'ssh://mail' };
@@ -47,16 +48,16 @@ describe('the list of servers', () => {
         [web, mail],
         [mail, web],
       ] as const) {
-        await writeFile(file, encodeText({ text, encoding: 'utf16le' }));
+        await writeFile(file, encodeText({ text, mark: 'utf-16le' }));
         await addServer(folders, mail);
         await removeServer(folders, first);
         assert.deepEqual(await readServers(folders), [second]);
         await removeServer(folders, second);
         await addServer(folders, first);
         assert.deepEqual(await readServers(folders), [first]);
-        const after = decodeText(await readFile(file));
+        const after = decodeText(await readFile(file), file, configErrors.unreadable);
         assert.match(after.text, /Shop/);
-        assert.equal(after.encoding, 'utf16le');
+        assert.equal(after.mark, 'utf-16le');
       }
     }
   });

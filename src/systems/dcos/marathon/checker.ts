@@ -12,6 +12,7 @@ import {
 } from './layout';
 import { walkTree, groupsChecksum, canonicalJson } from './tree';
 import { isTooDeep, MAX_DEPTH } from '../api/nesting';
+import { decodeText } from '../../../core/util/textEncoding';
 
 /** The text is parsed in memory. Thousands of apps take a few megabytes. */
 const MAX_BYTES = 64 * 1024 * 1024;
@@ -115,12 +116,7 @@ function verifyExport(bytes: Buffer, formats: AllFormats): MarathonExport {
 }
 
 function parseExportJson(bytes: Buffer): unknown {
-  let text: string;
-  try {
-    text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-  } catch (cause) {
-    throw badExportError('it is not UTF-8 text', cause);
-  }
+  const { text } = decodeText(bytes, 'The export', snapshotErrors.badExport);
   const { values, isCut } = scanJson(text);
   if (values > MAX_VALUES) {
     throw snapshotErrors.tooLarge({

@@ -1,7 +1,7 @@
 /* Guides teach `docker service inspect > FILE` as a swarm's backup. Such a file is read as an archive of its services. */
 import { buffer } from 'node:stream/consumers';
 import { snapshotErrors } from '../../../archives/snapshotErrors';
-import { decodeText } from '../../../core/config/textFile';
+import { decodeText } from '../../../core/util/textEncoding';
 import type { VendorFile } from '../../../core/ports';
 import { tryParse } from '../../../core/util/catchErrors';
 import { fromJson, isObject, textAt, valueAt } from '../../shared/jsonValues';
@@ -13,7 +13,7 @@ const BETWEEN_OUTPUTS = /(?<=[\]}])\s*\n(?=[[{])/;
 
 /** @throws `snapshot.badDefinition` */
 export async function archiveOfServiceList({ name, bytes, modified }: VendorFile): Promise<Buffer> {
-  const services = servicesIn(decodeText(bytes).text);
+  const services = servicesIn(decodeText(bytes, name, snapshotErrors.badDefinition).text);
   const writer = createSwarmArchive();
   async function write(): Promise<void> {
     await writer.manifest(manifestOf(name, modified, services.length));

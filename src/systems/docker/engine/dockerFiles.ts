@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { access, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { decodeText, lineCounter, parseJsonc } from '../../../core/config/textFile';
+import { lineCounter, parseJsonc } from '../../../core/config/textFile';
+import { decodeText } from '../../../core/util/textEncoding';
 import { parseJson } from '../../../core/util/parseJson';
 import { succeeds } from '../../../core/util/catchErrors';
 import { readSmallFile, readSmallText, unreadableReasonText } from '../../../host/fs/smallFile';
@@ -66,13 +67,13 @@ async function readDockerConfig(configFolder: string): Promise<Record<string, un
     if (MISSING_FILE_CODES.includes(codeOf(cause))) return Buffer.alloc(0);
     throw dockerErrors.badContext({ message: `${file} ${unreadableReasonText(cause)}.`, cause });
   });
-  const { text, encoding } = decodeText(bytes);
+  const { text, mark } = decodeText(bytes, file, dockerErrors.badContext);
   const invalid = (offset: number, reason: string) =>
     dockerErrors.badContext({
       message: `${file} is not a Docker configuration, so the current context is unknown. Line ${lineCounter(text)(offset)}: ${reason}`,
       next: `Fix ${file}, or set \`host\` or \`context\`.`,
     });
-  if (encoding !== 'utf8') throw invalid(0, 'Docker needs UTF-8 without a byte-order mark.');
+  if (mark !== null) throw invalid(0, 'Docker needs UTF-8 without a byte-order mark.');
   const { tree, problems } = parseJsonc(text, { isStrict: true });
   const firstValue = text.slice(0, tree && tree.offset + tree.length);
   const config = parseJson(firstValue.trim() || '{}', configSchema);

@@ -1,7 +1,8 @@
 import { basename, dirname, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
 import * as z from 'zod';
-import { decodeText, lineCounter } from '../../../core/config/textFile';
+import { lineCounter } from '../../../core/config/textFile';
+import { decodeText } from '../../../core/util/textEncoding';
 import { tryParse } from '../../../core/util/catchErrors';
 import { kubeconfigErrors } from './errors';
 
@@ -89,7 +90,8 @@ export type KubeconfigFile = z.infer<Schemas['config']>;
 export function parseKubeconfig(bytes: Buffer, file: string): KubeconfigFile {
   const invalid = (reason: string) =>
     kubeconfigErrors.invalid({ message: `The kubeconfig ${file} ${reason}.` });
-  const text = decodeText(bytes).text.replace(/\r\n?/g, '\n');
+  const decoded = decodeText(bytes, `The kubeconfig ${file}`, kubeconfigErrors.invalid);
+  const text = decoded.text.replace(/\r\n?/g, '\n');
   const content = tryParse((): unknown => JSON.parse(text)) ?? parseYaml(text, invalid) ?? {};
   const { data, error } = schemasFor(file).config.safeParse(content);
   if (data === undefined) {

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { opendir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
-import { decodeText } from '../../../core/config/textFile';
+import { decodeText, skimText } from '../../../core/util/textEncoding';
 import { type ErrorFactory, messageOf } from '../../../core/errors';
 import {
   FileLimitError,
@@ -60,7 +60,7 @@ export async function readTls(
   if (tlsServerName !== undefined) tls.servername = tlsServerName;
   if (clientCert === undefined || clientKey === undefined) return tls;
 
-  const client = { cert: await files.text(clientCert), key: await files.text(clientKey) };
+  const client = { cert: await files.pem(clientCert), key: await files.pem(clientKey) };
   assertKeyPair(client, where, badFile);
   return { ...tls, ...client };
 }
@@ -96,7 +96,13 @@ export class ConnectionFiles {
   }
 
   async text(path: string): Promise<string> {
-    return decodeText(await this.bytes(path)).text;
+    const subject = `${path}, needed for ${this.where},`;
+    return decodeText(await this.bytes(path), subject, this.badFile).text;
+  }
+
+  /** As in OpenSSL, the text around the blocks may have any encoding. */
+  async pem(path: string): Promise<string> {
+    return skimText(await this.bytes(path));
   }
 
   error(path: string, reason: string, cause?: unknown): Error {
@@ -106,7 +112,7 @@ export class ConnectionFiles {
 
 /** Reads PEM, or one DER certificate. OpenSSL silently accepts a file without certificates, and then trusts no server. */
 export function parseCa(bytes: Buffer, path: string, files: ConnectionFiles): string {
-  const { text } = decodeText(bytes);
+  const text = skimText(bytes);
   const certificates = text.match(CERTIFICATE);
   if (certificates === null) {
     const ca = derToPem(bytes);
@@ -129,7 +135,7 @@ async function readCaFolder(folder: string, files: ConnectionFiles): Promise<str
   const certificates: string[] = [];
   let total = 0;
   for (const path of paths) {
-    const text = await files.text(path);
+    const text = await files.pem(path);
     total += text.length;
     if (total > MAX_SMALL_FILE_BYTES) throw unreadable(tooMuch(`${MAX_SMALL_FILE_BYTES} bytes`));
     if (text.includes('-----END CERTIFICATE-----')) certificates.push(text);

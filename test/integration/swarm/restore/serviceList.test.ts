@@ -63,6 +63,12 @@ describe('Docker Swarm: a file of "docker service inspect" @repeatable', functio
     );
     for (const content of [
       Buffer.from(`\ufeff${saved.replaceAll('\n', '\r\n')}`, 'utf16le'),
+      `\ufeff${saved}`,
+      JSON.stringify(
+        (JSON.parse(saved) as object[]).map((service) =>
+          Object.fromEntries(Object.entries(service).reverse()),
+        ),
+      ),
       single.join('') + saved,
       await engine.docker('service', 'inspect', '--format', '{{json .}}', 'web', 'mail'),
     ]) {
@@ -74,6 +80,11 @@ describe('Docker Swarm: a file of "docker service inspect" @repeatable', functio
   it('is refused if it was saved with --pretty, with the advice to leave that out', async () => {
     await writeTo('pretty.txt', await docker('service inspect --pretty web mail'));
     assert.match(await run('restore ./pretty.txt --to prod --yes', 3), /without --pretty/);
+  });
+
+  it('is refused in a code page, which would change its values', async () => {
+    await writeTo('ansi.json', Buffer.from(saved.replace('MODE=saved', 'MODE=Grüße'), 'latin1'));
+    assert.match(await run('restore ./ansi.json --to prod --yes', 3), /neither UTF-8 nor UTF-16/);
   });
 
   it('is refused if it is cut off', async () => {

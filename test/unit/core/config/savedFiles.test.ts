@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readAwsSettings } from '../../../../src/backupFolder/copies/s3/awsSettings';
 import type { Cli } from '../../../../src/cli/cli';
 import { withKeys } from '../../../../src/cli/options/keys';
-import { encodeText } from '../../../../src/core/config/textFile';
+import { encodeText } from '../../../../src/core/util/textEncoding';
 import {
   readEnvironmentSecret,
   readPreviousSecrets,
@@ -87,10 +87,10 @@ describe('a file that a user has saved', () => {
   for (const [name, text, read] of FILES) {
     it(`is read in each encoding and with each line ending: ${name}`, async () => {
       const file = join(folder.path, name);
-      for (const encoding of ['utf8', 'utf8bom', 'utf16le', 'utf16be'] as const) {
+      for (const mark of [null, 'utf-8', 'utf-16le', 'utf-16be'] as const) {
         for (const ending of ['\n', '\r\n', '\r']) {
-          await writeFile(file, encodeText({ text: text.replaceAll('\n', ending), encoding }));
-          assert.equal(await read(file, folder.path), 'prod', JSON.stringify([encoding, ending]));
+          await writeFile(file, encodeText({ text: text.replaceAll('\n', ending), mark }));
+          assert.equal(await read(file, folder.path), 'prod', JSON.stringify([mark, ending]));
         }
       }
     });

@@ -58,6 +58,8 @@ describe('a secret from the environment', () => {
     };
     await writeFile(file, Buffer.from(secret, 'latin1'));
     assert.match(await refusal({ PW_FILE: file }), /badSecret The file .*neither UTF-8 nor UTF-16/);
+    await writeFile(file, utf16('Pferde'));
+    assert.match(await refusal({ PW_FILE: file }), /badSecret .*with a byte-order mark/);
     assert.match(await refusal({ PW: `Pf\u001b[A` }), /badSecret .*variable PW contains .*U\+001B/);
     await writeFile(file, '\r\n');
     assert.match(await refusal({ PW_FILE: file }), /secretMissing The file .*PW_FILE is empty/);
@@ -89,7 +91,12 @@ describe('a secret from the environment', () => {
       return (await gpgDifferenceText({ PW_FILE: file }, 'PW')) ?? '';
     };
     for (const end of ['', '\n', '\n\n']) assert.equal(await differenceOf(secret + end), '');
-    for (const content of [`${secret}\r\n`, `\ufeff${secret}`, `${secret} \n`, utf16(secret)])
+    for (const content of [
+      `${secret}\r\n`,
+      `\ufeff${secret}`,
+      `${secret} \n`,
+      utf16(`\ufeff${secret}`),
+    ])
       assert.match(await differenceOf(content), /Save it as UTF-8 with LF/);
     assert.match(await differenceOf('first\nsecond\n'), /several lines.*PW_FORMER_FILE/);
   });

@@ -3,7 +3,7 @@ import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readConfigFile, readConfigText } from '../../../../src/runtime/setup/configFiles';
-import { encodeText, type TextEncoding } from '../../../../src/core/config/textFile';
+import { type ByteOrderMark, encodeText } from '../../../../src/core/util/textEncoding';
 import { toErrorInfo } from '../../../../src/core/errors';
 
 describe('a configuration file', () => {
@@ -17,15 +17,13 @@ describe('a configuration file', () => {
 
   const text = '// Müller\r\n{ "clusters": { "a": { "system": "consul" } } }\r\n';
   const read = () => readConfigFile(file, '/vault');
-  const utf16 = Buffer.from(text, 'utf16le');
 
-  for (const [what, bytes, encoding] of [
-    ['UTF-8', Buffer.from(text), 'utf8'],
-    ['UTF-8 with a byte-order mark', Buffer.from(`\ufeff${text}`), 'utf8bom'],
-    ['UTF-16 as Windows writes it', Buffer.from(`\ufeff${text}`, 'utf16le'), 'utf16le'],
-    ['UTF-16, big end first', Buffer.from(`\ufeff${text}`, 'utf16le').swap16(), 'utf16be'],
-    ['UTF-16 without a mark', utf16, 'utf16le'],
-  ] as [string, Buffer, TextEncoding][]) {
+  for (const [what, bytes, mark] of [
+    ['UTF-8', Buffer.from(text), null],
+    ['UTF-8 with a byte-order mark', Buffer.from(`\ufeff${text}`), 'utf-8'],
+    ['UTF-16 as Windows writes it', Buffer.from(`\ufeff${text}`, 'utf16le'), 'utf-16le'],
+    ['UTF-16, big end first', Buffer.from(`\ufeff${text}`, 'utf16le').swap16(), 'utf-16be'],
+  ] as [string, Buffer, ByteOrderMark][]) {
     it(`is read in ${what}, and written back in the same encoding`, async () => {
       await writeFile(file, bytes);
       const parsed = await read();
@@ -36,16 +34,22 @@ describe('a configuration file', () => {
         ['a'],
       );
       const decoded = await readConfigText(file);
-      assert.deepEqual(decoded, { text, encoding });
-      if (bytes !== utf16) assert.deepEqual(encodeText({ text, encoding }), bytes);
+      assert.deepEqual(decoded, { text, mark });
+      assert.deepEqual(encodeText({ text, mark }), bytes);
     });
   }
 
-  it('is read in a code page, with a warning to save it as UTF-8', async () => {
-    await writeFile(file, Buffer.from(text, 'latin1'));
-    const parsed = await read();
-    assert.equal(parsed?.clusters.length, 1);
-    assert.match(parsed.warnings?.[0]?.message ?? '', /save the file as UTF-8/);
+  it('is refused in a code page, or in UTF-16 without a mark, with the line', async () => {
+    for (const [bytes, line] of [
+      [Buffer.from(`\n${text}`, 'latin1'), 2],
+      [Buffer.from('{}', 'utf16le'), 1],
+    ] as const) {
+      await writeFile(file, bytes);
+      const { code, message, next } = await read().then(() => assert.fail(), toErrorInfo);
+      assert.equal(code, 'config.unreadable');
+      assert.match(message, RegExp(`neither UTF-8 nor UTF-16 .* line ${line}\\.$`));
+      assert.match(next, /Save it as UTF-8/);
+    }
   });
 
   it('is refused when it is far too large, before it is read', async () => {

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { declaredMountOf, pathOf, type Base, type DeclaredMount } from './composePaths';
 import { parseComposeFile, type ComposeDocument } from './composeYaml';
-import { decodeText } from '../../../../core/config/textFile';
+import { skimText } from '../../../../core/util/textEncoding';
 import { unreadText, type FileState } from './machineFiles';
 import type { FileKind } from '../../objects/mountedFiles';
 import { interpolate, withEnvFiles } from './variables';
@@ -116,7 +116,7 @@ class ModelReader {
     const texts: string[] = [];
     for (const path of envFiles.length > 0 ? envFiles : [defaultFile]) {
       const file = await this.read(path);
-      if (file.state === 'read') texts.push(decodeText(file.bytes).text);
+      if (file.state === 'read') texts.push(skimText(file.bytes));
     }
     const base = { folder, variables: withEnvFiles(variables, texts) };
     for (const path of paths) {
@@ -211,7 +211,7 @@ class ModelReader {
     if (known !== undefined || !this.#isNew(path)) return known ?? [];
     this.#addFile(path, 'config', true);
     const file = await this.read(path);
-    const documents = file.state === 'read' ? parseComposeFile(decodeText(file.bytes).text) : [];
+    const documents = file.state === 'read' ? parseComposeFile(skimText(file.bytes)) : [];
     if (file.state !== 'read') this.gaps.add(unreadText(path, file));
     if (documents === undefined) this.gaps.add(`${path} is not a valid Compose file.`);
     this.#documents.set(path, documents ?? []);

@@ -1,7 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { parseAllDocuments, type ScalarTag } from 'yaml';
 import { readSmallFile, unreadableReasonText } from '../../../../host/fs/smallFile';
-import { decodeText, lineCounter } from '../../../../core/config/textFile';
+import { lineCounter } from '../../../../core/config/textFile';
+import { decodeText } from '../../../../core/util/textEncoding';
 import { tryParse } from '../../../../core/util/catchErrors';
 import { cloneJson, type Json } from '../../../shared/jsonValues';
 import { patchErrors } from './errors';
@@ -32,8 +33,7 @@ export function textReader(): (file: string) => Promise<string> {
     if (!info.isFile()) throw badFile("is a pipe or a device, so it can't be read a second time");
     if ((total += bytes.length) > MAX_PATCH_BYTES)
       throw badFile(`and the files before it have more than ${MAX_PATCH_BYTES >> 20} MiB`);
-    const { text } = decodeText(bytes);
-    if (text.includes('\ufffd')) throw badFile('is neither UTF-8 nor UTF-16');
+    const { text } = decodeText(bytes, `The patch file ${file}`, patchErrors.badFile);
     return text.replace(/\r\n?/g, '\n');
   };
 }

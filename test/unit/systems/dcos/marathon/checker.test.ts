@@ -79,6 +79,18 @@ describe('The checker of a Marathon export', () => {
     }
   });
 
+  it('accepts an export that was saved with a byte-order mark, or with its members reordered', async () => {
+    const members = Object.entries(JSON.parse(TEXT) as object);
+    const reordered = [members.toReversed(), members.toSorted(([a], [b]) => a.localeCompare(b))];
+    for (const saved of [
+      Buffer.from(`\ufeff${TEXT}`),
+      Buffer.from(`\ufeff${TEXT}`, 'utf16le'),
+      Buffer.from(`\ufeff${TEXT}`, 'utf16le').swap16(),
+      ...reordered.map((entries) => JSON.stringify(Object.fromEntries(entries))),
+    ])
+      assert.deepEqual((await check(saved)).counts, { Group: 2, App: 3, Pod: 1 });
+  });
+
   it('gets the same export text in whatever order Marathon lists the fields', () => {
     const turned: MarathonTree = {
       groups: [

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { encodeText } from '../../../../../src/core/config/textFile';
+import { encodeText } from '../../../../../src/core/util/textEncoding';
 import type { StoredData } from '../../../../../src/systems/kubernetes/archive/storedData';
 import { markOf } from '../../../../../src/systems/kubernetes/restore/mark';
 import { changedImage } from '../../../../../src/systems/kubernetes/restore/patch/images';
@@ -133,8 +133,8 @@ describe('Patches of a Kubernetes restore', () => {
 
   it('have the same fingerprint in each encoding, and another one after a change', async () => {
     const { choices } = (await apply(SCALE)).patches;
-    for (const encoding of ['utf8bom', 'utf16le', 'utf16be'] as const) {
-      const bytes = encodeText({ text: SCALE.replaceAll('\n', '\r\n'), encoding });
+    for (const mark of ['utf-8', 'utf-16le', 'utf-16be'] as const) {
+      const bytes = encodeText({ text: SCALE.replaceAll('\n', '\r\n'), mark });
       assert.deepEqual((await apply(bytes)).patches.choices, choices);
     }
     await assert.rejects(apply(SCALE.replace('1', '2'), PATCHABLE, choices), {
