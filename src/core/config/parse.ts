@@ -46,6 +46,8 @@ export interface ClusterConfig {
   /** The file sets no backup folder for this cluster. */
   isDefaultBackupFolder?: true;
   encryption: EncryptionConfig;
+  /** The file has no `encryption` for this cluster, not even `none`. So no backup is copied to a bucket or remote. */
+  isEncryptionUndecided?: true;
   /** The file's policy, overridden by the cluster's fields. If undefined, nothing runs automatically. */
   policy?: PolicyConfig;
   /** The system's own fields. */
@@ -292,6 +294,7 @@ function parseCluster(
       ? { backupFolder: canonicalPath(options.defaultBackupFolder), isDefaultBackupFolder: true }
       : { backupFolder: canonicalPath(absolute(folder)) }),
     encryption: resolveKeyPaths(absolute, encryption ?? defaults.encryption ?? 'none'),
+    ...((encryption ?? defaults.encryption) === undefined && { isEncryptionUndecided: true }),
     // An invalid policy is dropped, so that it runs and deletes nothing. The cluster stays usable.
     ...(mergedPolicy !== undefined && faults.length === 0 && { policy: mergedPolicy }),
     connection: resolvePaths(absolute, connection, system.pathFields),
