@@ -30,7 +30,7 @@ describe('A person who has lost a table @repeatable', function () {
     await shop.sql('shop', 'DROP TABLE customers; DELETE FROM orders WHERE n > 10');
     await at.backUp('--label', 'today');
     const { host } = at.machine.engine;
-    const clusters = { shop: { system: 'docker', host, databases: true, encryption } };
+    const clusters = { shop: { system: 'docker', host, encryption } };
     const { backupFolder, env } = at.cli;
     workbench = await openWorkbench({
       files: { 'cluster-backup.jsonc': JSON.stringify({ backupFolder, clusters }) },
@@ -276,9 +276,11 @@ describe('A person who has lost a table @repeatable', function () {
   });
 
   it('protects the databases of a cluster that is at risk', async () => {
-    await at.configure({ databases: undefined, pause: undefined });
+    await at.configure({ databases: false, pause: false });
     await at.backUp();
-    const clusters = { shop: { system: 'docker', host: at.machine.engine.host } };
+    const clusters = {
+      shop: { system: 'docker', host: at.machine.engine.host, databases: false, pause: false },
+    };
     const { backupFolder } = at.cli;
     await writeFile(configuration(), JSON.stringify({ backupFolder, clusters }, null, 2));
     await workbench.row(VIEW, { spoken: /^Cluster shop, .*database read live/ });
@@ -301,9 +303,6 @@ describe('A person who has lost a table @repeatable', function () {
     await workbench.screenshot('database-summary');
     await workbench.addOnly('second');
     await workbench.notification('Added second');
-    assert.match(
-      await readFile(configuration(), 'utf8'),
-      /"second"[^]*"databases": true[^]*"rehearse"/,
-    );
+    assert.match(await readFile(configuration(), 'utf8'), /"second"[^]*"rehearse"/);
   });
 });
