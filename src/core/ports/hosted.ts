@@ -74,6 +74,15 @@ export interface HostedBackups {
       ref: HostedRef | undefined,
       context: RunContext,
     ): Promise<HostedRehearsal>;
+    /**
+     * Returns an acceptable blocker for each effect outside the environment that the platform can't prevent.
+     * @param group that of the backup, or the `environment` in the origin of a file
+     */
+    risks?(
+      connections: unknown,
+      group: string | undefined,
+      context: RunContext,
+    ): Promise<PlanLine[]>;
     /** Deletes a rehearsal's environment with its contents, and nothing else. */
     cleanUp(connections: unknown, environment: string, context: RunContext): Promise<void>;
   };
