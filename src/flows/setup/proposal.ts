@@ -1,6 +1,6 @@
 // All that a set-up would write. Nothing is written before the user accepts the summary.
 import { configErrors } from '../../core/config/configErrors';
-import { newClusterFields, withWeeklyRehearsal } from '../../core/config/databases';
+import { withWeeklyRehearsal } from '../../core/config/databases';
 import {
   addCluster,
   addCopyLocation,
@@ -109,15 +109,12 @@ function withEntry(before: string, { name, system, entry }: NewProposal): string
     encryption === undefined
       ? sharedField(before, ['encryption', 'passphrase']) !== undefined
       : encryption.kind === 'passphrase';
-  const given = connectionFields(name, connection);
-  // A flag may have set such a field.
-  const defaults = Object.entries(newClusterFields(system)).filter(([field]) => !(field in given));
   const fields = {
     system: system.id,
-    ...given,
+    ...connectionFields(name, connection),
     ...defined({ encryption: encryption && encryptionField(name, encryption) }),
-    ...Object.fromEntries(defaults),
-    ...defined({ relay, pause }),
+    ...defined({ relay }),
+    ...(pause !== undefined && { pause: pause ? undefined : false }),
     ...(entry.incremental && hasPassphrase && { incremental: true }),
   };
   return folderEdits
