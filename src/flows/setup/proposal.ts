@@ -26,9 +26,10 @@ export type EncryptionAnswer =
 /** The entry of a cluster that is not in the configuration yet. */
 export interface NewEntry {
   connection: Draft;
-  /** Without it, the file's encryption applies, or else a passphrase if `encryptsByDefault`. */
+  /** Without it, the file's encryption applies, or else `encryptsByDefault`. */
   encryption?: EncryptionAnswer;
-  encryptsByDefault: boolean;
+  /** False if the user has declined, and undefined if the set-up does not offer encryption. */
+  encryptsByDefault: boolean | undefined;
   relay?: boolean | undefined;
   pause?: boolean;
   /** It has no effect without a passphrase, which restic needs. */
@@ -96,10 +97,10 @@ export function typedSecretsOf({ entry }: Proposal): TypedSecrets {
 
 /** Returns the encryption that the entry sets, or undefined if it sets none. @param text the file without the entry */
 export function ownEncryption(text: string, entry: NewEntry): EncryptionAnswer | undefined {
-  const isInherited = sharedField(text, ['encryption'])?.type === 'object';
-  if (entry.encryption?.kind === 'none' && !isInherited) return undefined;
   if (entry.encryption !== undefined) return entry.encryption;
-  return entry.encryptsByDefault && !isInherited ? { kind: 'passphrase' } : undefined;
+  const isInherited = sharedField(text, ['encryption'])?.type === 'object';
+  if (isInherited || entry.encryptsByDefault === undefined) return undefined;
+  return { kind: entry.encryptsByDefault ? 'passphrase' : 'none' };
 }
 
 function withEntry(before: string, { name, system, entry }: NewProposal): string {
