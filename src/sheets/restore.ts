@@ -12,6 +12,7 @@ import {
 } from '../core/model/plan';
 import type { RestoreCheck } from '../core/ports';
 import { countActions, destructiveChanges, destructiveLines } from '../core/model/restoreChoices';
+import { findPart } from '../core/model/tablePaths';
 import {
   applicableEntries,
   type Fact,
@@ -86,6 +87,9 @@ function followUpRestoreAction(plan: AnyPlan, line: PlanLine) {
   if (line.afterwards === undefined || isHostedPlan(plan) || isUndoPlan(plan)) return undefined;
   const { only, action: title } = line.afterwards;
   const flags = only.flatMap(({ kind, name }) => ['--only', `${kind}/${name}`]);
+  // This restore creates the table, so the next one has to replace it.
+  if (only.some(({ kind, name }) => findPart(plan.content, `${kind}/${name}`)?.table))
+    flags.push('--conflict', 'replace');
   const args = ['restore', plan.backupId ?? 'FILE', '--to', plan.cluster, ...flags];
   return { id: 'afterwards', on: String(plan.items.indexOf(line)), title, args };
 }

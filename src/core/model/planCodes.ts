@@ -4,7 +4,7 @@
 export const corePlanCodes = {
   lines: {
     afterRestore: 'A workload and the settings that it reads do not come back together.',
-    databaseFiles: 'A selected folder is the data folder of a database.',
+    databaseFiles: 'The selected files are only a part of the data of a database server.',
     emptied: 'This backup was made after data was emptied or unmounted.',
     halfRestoredBackup: 'The backup was made during an unfinished restore.',
     lacking: 'This backup may not bring all data back.',
