@@ -128,6 +128,12 @@ export function createRehearsalOperations({
       return { ...plan, rehearsedIn: livePath };
     }),
 
+    /** What the user has to agree to before any rehearsal on a platform. */
+    rehearsalRisks: onCluster(async (deps, { group }: { group?: string | undefined }, context) => {
+      const rehearse = deps.definition.capabilities.hosted?.rehearse;
+      return (await rehearse?.risks?.(deps.adapter.connections, group, context)) ?? [];
+    }),
+
     /** Removes an environment that a rehearsal created. */
     removeRehearsal: asActivity(
       async (deps, { place: livePath }: { place: string }, c) => {

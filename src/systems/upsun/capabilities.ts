@@ -67,6 +67,7 @@ export const upsunCapabilities: Capabilities = {
     },
     rehearse: {
       prepare: lazy(async () => (await import('./restore/rehearsal')).prepareUpsunRehearsal),
+      risks: lazy(async () => (await import('./restore/rehearsalEffects')).rehearsalJobLines),
       cleanUp: lazy(async () => (await import('./restore/rehearsal')).removeUpsunRehearsal),
     },
   },

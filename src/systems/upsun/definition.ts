@@ -132,7 +132,7 @@ export const upsun: SystemDefinition = {
   loadRehearsal: async () => (await import('./load/rehearsal')).startExportRehearsal,
   loadDatabases: async () => (await import('./tables/databaseSite')).upsunDatabases,
   rehearsalCost:
-    'The rehearsal creates a temporary environment, or replaces the data of cluster-backup-rehearsal if that exists. Your apps and cron jobs run there. It may cost money.',
+    'The rehearsal creates a temporary environment, or replaces the data of cluster-backup-rehearsal if that exists. Your apps run there, without outgoing mail. It may cost money.',
   credentialErrors: ['upsun.badToken', 'upsun.notOffered'],
   setup: upsunSetup,
   // The auth server gets the API token. The API gets only the access tokens from that server.

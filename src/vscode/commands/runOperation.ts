@@ -37,6 +37,7 @@ type LongMethod =
   | 'planUndo'
   | 'planRefill'
   | 'planHostedRehearsal'
+  | 'rehearsalRisks'
   | 'planHostedRemove'
   | 'planPrune';
 type Params<M extends LongMethod> = ParamsOf<Operations[M]>;

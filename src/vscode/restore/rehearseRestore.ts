@@ -3,6 +3,9 @@ import { newestRestorable } from '../../core/backups/restorable';
 import { isUsableFile, platformPartOf, type Backup } from '../../core/backups/backup';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { PlanLine } from '../../core/model/plan';
+import { confirmRehearsalRisks } from '../../flows/restore/confirmRehearsalRisks';
+import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
+import { editorDialog } from '../ui/editorDialog';
 import { startedText } from '../../sheets/databases';
 import { spanText } from '../../text/figures';
 import { planLineText } from '../backup/backupPlanText';
@@ -58,6 +61,7 @@ export async function rehearseRestore(
   const dialog = cost && fitDialog(`Rehearse the restore of ${name}?`, [cost], []);
   if (dialog) await services.ui.confirm({ ...dialog, accept: 'Rehearse Restore' });
   const paidBy = cost ? await services.store.resolve(entry, 'storedOrPrompt') : undefined;
+  if (paidBy) await confirmRisks(services, entry, paidBy, manifest.source?.['environment']);
   const configured = await configuredDecryption(services, entry);
   const rehearsal = await withDecryption(services, entry, path, configured, (decryption) =>
     runOperation(services, entry, `Rehearse the restore of ${name}`, 'rehearse', {
@@ -90,6 +94,17 @@ export async function rehearseRestore(
   ]);
 }
 
+async function confirmRisks(
+  services: Services,
+  entry: ClusterEntry,
+  cluster: ResolvedCluster,
+  group: string | undefined,
+): Promise<void> {
+  const title = `Rehearse a restore of ${entry.config.name}`;
+  const risks = await runOperation(services, entry, title, 'rehearsalRisks', { cluster, group });
+  await confirmRehearsalRisks(editorDialog(services.ui, title), risks);
+}
+
 /** Shows the plan, restores into a new environment on the platform, and offers to remove that environment. */
 async function rehearseHosted(
   services: Services,
@@ -113,6 +128,7 @@ async function rehearseHosted(
     ]);
     return;
   }
+  await confirmRisks(services, entry, cluster, plan.backup.group);
   await services.ui.confirm({
     ...fitDialog(
       `Restore ${backup} into the new environment ${place}?`,

@@ -273,8 +273,14 @@ describe('An Upsun export', () => {
     const { resource } = await platform.addEnvironment('cluster-backup-rehearsal');
     for (const status of ['active', 'inactive']) {
       assert.equal(resource.status, status);
+      resource.enable_smtp = true;
       assert.match(await shop.run(rehearse), /OK .* 2 databases, 1 mount/);
+      assert.equal(resource.enable_smtp, false);
     }
+    const app = main.deployment.webapps['app'] ?? assert.fail();
+    app.crons = { invoices: { spec: '*/5 * * * *' } };
+    assert.match(await shop.run(rehearse, 3), /run in the rehearsal: app\/invoices/);
+    delete app.crons;
     assert.equal(await read(), 'new new new new');
     main.resource.has_remote = false;
     project.environments = project.environments.filter((other) => other !== resource);

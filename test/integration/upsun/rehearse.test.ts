@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { makeEnvironment } from '../../mocks/upsun/factories';
 import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { onTerminal } from '../cli/support/onTerminal';
+import { exportWorkspace } from './exportWorkspace';
 import { UpsunFixture } from './fixture';
 
 describe('Upsun: a rehearsal', function () {
@@ -74,7 +76,7 @@ describe('Upsun: a rehearsal', function () {
     }
   });
 
-  it('uses the branch for rehearsals with a Git integration, unless that is production', async () => {
+  it('uses the branch for rehearsals with a Git integration, without mail, unless that is production', async () => {
     const { operations, mockServer } = site;
     const cluster = await site.cluster();
     const place = 'cluster-backup-rehearsal';
@@ -88,6 +90,7 @@ describe('Upsun: a rehearsal', function () {
       type: 'production',
       is_main: false,
       has_remote: true,
+      enable_smtp: true,
     });
     mockServer.project().environments.push(branch);
     await site.refused(
@@ -104,7 +107,46 @@ describe('Upsun: a rehearsal', function () {
     const source = { kind: 'hosted' as const, id: plan.backup.id };
     await operations.restore({ source, cluster, plan }, site.context());
     await operations.removeRehearsal({ cluster, place: plan.rehearsedIn }, site.context());
-    assert.deepEqual(changes(), ['POST activate', 'POST restore', 'POST deactivate']);
+    assert.deepEqual(changes(), [
+      `PATCH ${place}`,
+      'POST activate',
+      'POST restore',
+      'POST deactivate',
+    ]);
+    assert.equal(branch.enable_smtp, false);
+  });
+
+  it('is refused if cron jobs or workers would run, until the user accepts that', async () => {
+    const { mockServer } = site;
+    const app = { name: 'app', type: 'php:8.4', mounts: {}, relationships: {} };
+    mockServer.project().deployments.set('main', {
+      webapps: { app: { ...app, crons: { invoices: { spec: '*/5 * * * *' } } } },
+      workers: { 'app--queue': { ...app, name: 'app--queue' } },
+      services: {},
+    });
+    const platform = { mock: mockServer, main: mockServer.environment('main'), env: {} };
+    const shop = await exportWorkspace(platform, { fields: { policy: {} } });
+    try {
+      const refusal = await shop.run('verify shop --restore --yes', 3);
+      assert.match(refusal, /run in the rehearsal: app\/invoices(,| and) app--queue/);
+      assert.deepEqual(changes(), []);
+      const line = 'cluster-backup verify shop --restore';
+      const declined = await onTerminal(shop.cli, line, [[/Rehearse anyway/, '']]);
+      assert.match(declined.text, /app\/invoices/);
+      assert.deepEqual(changes(), []);
+      const agreed = await onTerminal(shop.cli, line, [
+        [/Rehearse anyway/, 'y'],
+        [/name to confirm/, 'shop'],
+        [/Remove it/, 'y'],
+      ]);
+      assert.equal(agreed.code, 0, agreed.text);
+      assert.match(agreed.text, /restored into rehearsal-/);
+      assert.match(refusal, /--answer target=NAME/);
+      await shop.run('restore shop --yes --answer target=spare');
+      assert.equal(mockServer.environment('spare').status, 'active');
+    } finally {
+      await shop.remove();
+    }
   });
 
   it('never removes an environment that no rehearsal made', async () => {

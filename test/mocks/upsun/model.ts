@@ -169,6 +169,8 @@ export interface App {
   /** By their path in the application's folder, with or without a leading slash. */
   mounts: Record<string, Mount>;
   relationships: Record<string, { service: string; endpoint: string }>;
+  /** Only of web apps (upsun-sdk-php, WebApplicationsValue). */
+  crons?: Record<string, { spec: string }>;
 }
 
 export interface Deployment {

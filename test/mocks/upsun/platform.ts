@@ -12,6 +12,10 @@ export interface RestoreInput {
   resources?: { init?: string | null } | null;
 }
 
+export interface MailPatch {
+  enable_smtp?: boolean;
+}
+
 export interface BranchInput {
   name: string;
   title: string;
@@ -202,6 +206,13 @@ export class Platform {
   redeploy(state: ProjectState, environment: Environment): Activity {
     this.#assertAllowed(state, environment, 'redeploy');
     return this.announce(state, 'environment.redeploy', [environment.id]);
+  }
+
+  /** "Changing the setting rebuilds the environment" (platformsh-docs, development/email.md). */
+  setMail(state: ProjectState, environment: Environment, { enable_smtp }: MailPatch): Activity {
+    if (enable_smtp === undefined) throw new Refusal(400, 'The mock changes only enable_smtp.');
+    environment.enable_smtp = enable_smtp;
+    return this.announce(state, 'environment.update.smtp', [environment.id]);
   }
 
   /** Starts the activity for a change that is already stored. It deploys the given environments again. */

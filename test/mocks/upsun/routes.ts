@@ -1,7 +1,13 @@
 import { createHash } from 'node:crypto';
 import type { UpsunMockOptions } from './contract';
 import type { Activity, Organization, ProjectState } from './model';
-import { type BranchInput, orNotFound, type Platform, type RestoreInput } from './platform';
+import {
+  type BranchInput,
+  type MailPatch,
+  orNotFound,
+  type Platform,
+  type RestoreInput,
+} from './platform';
 import { Refusal } from './refusal';
 import { filterActivities, type Replies } from './replies';
 import { mergeRetention, type RetentionPatch } from './retention';
@@ -95,6 +101,8 @@ export function createRoutes(
       platform.deleteBackup(state, backupOf(request, state)),
     'branch-environment': (request, state) =>
       platform.branch(state, environmentOf(request, state), request.body as BranchInput),
+    'update-environment': (request, state) =>
+      platform.setMail(state, environmentOf(request, state), request.body as MailPatch),
     'redeploy-environment': (request, state) =>
       platform.redeploy(state, environmentOf(request, state)),
     'activate-environment': (request, state) =>

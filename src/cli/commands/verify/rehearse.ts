@@ -2,6 +2,8 @@ import type { Command } from 'commander';
 import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
 import type { HostedRef } from '../../../core/model/model';
+import { confirmRehearsalRisks } from '../../../flows/restore/confirmRehearsalRisks';
+import { terminalDialog } from '../../terminal/terminalDialog';
 import { countedObjects } from '../../../text/terminal';
 import { withKeys } from '../../options/keys';
 import { cliErrors } from '../../cliErrors';
@@ -56,13 +58,15 @@ export async function rehearse(cli: Cli, text: string, options: RehearseOptions)
   let paidBy: ResolvedCluster | undefined;
   if (cluster && definition?.rehearsalCost) {
     assertCanConfirm(cli, options.yes, 'A rehearsal on a platform');
+    paidBy = (await resolveHostedCluster(cli, cluster.name, {})).cluster;
+    const group = source.backup?.backup.manifest.source?.['environment'];
+    await confirmRisks(cli, { cluster: paidBy, group }, options.yes);
     await confirmByTyping(
       cli,
       options.yes,
       `${definition.rehearsalCost} Type the cluster's name to confirm: `,
       cluster.name,
     );
-    paidBy = (await resolveHostedCluster(cli, cluster.name, {})).cluster;
   }
   const rehearsal = await operations.rehearse(
     { source: source.ref, decryption, cluster, paidBy },
@@ -90,6 +94,15 @@ export async function rehearse(cli: Cli, text: string, options: RehearseOptions)
       texts?.failureAdvice ??
       'Make a new backup and rehearse again. Until then, use another backup for restores.',
   });
+}
+
+async function confirmRisks(
+  cli: Cli,
+  request: { cluster: ResolvedCluster; group: string | undefined },
+  yes = false,
+): Promise<void> {
+  const risks = await (await cli.operations()).rehearsalRisks(request, cli.context);
+  await confirmRehearsalRisks(terminalDialog(cli, cli.interactive && !yes), risks);
 }
 
 /** A backup on a platform. `--remove` needs no `ref`. */
@@ -141,6 +154,7 @@ async function rehearseOnPlatform(
     assertRestorePossible(plan);
     return;
   }
+  await confirmRisks(cli, { cluster, group: plan.backup.group }, yes);
   const question = `${backup} will be restored into the new environment ${environment}, which may cost money. Type the cluster's name to confirm: `;
   await confirmByTyping(cli, yes, question, name);
   const costWarning = `It may cost money until you remove it: ${actionCommand('rehearse', name, '--remove', environment)}`;

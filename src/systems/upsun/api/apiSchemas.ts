@@ -60,6 +60,7 @@ export const environmentSchema = z.looseObject({
   is_main: flag,
   is_dirty: flag,
   has_remote: flag,
+  enable_smtp: flag,
   last_backup_at: text,
   head_commit: text,
   _links: linksSchema,
@@ -168,6 +169,7 @@ const byName = <T extends z.ZodType>(schema: T) =>
     .transform((all) => all ?? {});
 const containerSchema = z.object({
   instance_count: count,
+  crons: byName(z.unknown()),
   mounts: byName(z.object({ source: text, source_path: text, service: text })),
 });
 /** Each type of service has its own configuration. These fields are those of databases. */

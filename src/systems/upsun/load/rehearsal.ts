@@ -32,6 +32,7 @@ import {
   removeUpsunRehearsal,
   START_ANSWERS,
 } from '../restore/rehearsal';
+import { turnOffMail } from '../restore/rehearsalEffects';
 import { loadContent, type Load } from './loadContent';
 import { drain } from './mountEntries';
 import { targetOf } from './targets';
@@ -78,9 +79,10 @@ export async function startExportRehearsal(
       throwIfCancelled(context.signal);
       context.signal.addEventListener('abort', announceDeletion);
       mayExist = true;
+      if (name !== REHEARSAL_BRANCH) await branch(api, parent, name, uncancelled());
+      await turnOffMail(api, name, uncancelled());
       if (name === REHEARSAL_BRANCH)
         await ensureEnvironmentReady(api, name, START_ANSWERS, uncancelled());
-      else await branch(api, parent, name, uncancelled());
       const environment = await ensureEnvironmentReady(api, name, undefined, context);
       if (environment.head_commit !== parent.head_commit)
         context.log.warn(

@@ -23,9 +23,11 @@ const REHEARSAL_NAME = /^rehearsal-\d{8}-[0-9a-f]{6}$/;
 export const REHEARSAL_BRANCH = 'cluster-backup-rehearsal';
 export const START_ANSWERS = { activate: 'yes', resume: 'yes' };
 
-function isForRehearsals({ id, is_main: isMain, type }: Environment): boolean {
+export function isForRehearsals({ id, is_main: isMain, type }: Environment): boolean {
   return id === REHEARSAL_BRANCH && isMain !== true && type !== 'production';
 }
+
+export const isTemporaryName = (id: string) => REHEARSAL_NAME.test(id);
 
 /**
  * Returns `REHEARSAL_BRANCH`, or the name for a new environment.
@@ -107,7 +109,7 @@ export async function removeUpsunRehearsal(
   const api = await upsun.api();
   const found = (await api.environments(context.signal)).find(({ id }) => id === environmentId);
   const keepsBranch = found !== undefined && isForRehearsals(found);
-  if (!keepsBranch && !REHEARSAL_NAME.test(environmentId)) {
+  if (!keepsBranch && !isTemporaryName(environmentId)) {
     throw upsunErrors.refused({
       message: `The environment "${environmentId}" was not made by a rehearsal, so it is not removed.`,
       next: 'Choose an environment whose name starts with "rehearsal-" and a date.',

@@ -28,6 +28,8 @@ import {
   type RestoreTarget,
   targetLines,
 } from './answers';
+import { isForRehearsals, isTemporaryName } from './rehearsal';
+import { turnOffMail } from './rehearsalEffects';
 import type { Environment, ProjectSettings } from '../api/apiSchemas';
 
 /**
@@ -77,6 +79,9 @@ export async function planUpsunRestore(
       existing && replacedLine(hosted, existing, answers['code'] !== 'no'),
       ...codeLines(backup, answers, settings?.sizing_api_enabled === true),
       missingBranchLine(target, all),
+      existing?.enable_smtp === true &&
+        isForRehearsals(existing) &&
+        info('upsun.mailOff', `The outgoing mail of ${existing.id} is turned off first`),
       ...(makesSafetyBackup ? safety.items : []),
     ),
     ...(target.id !== undefined && {
@@ -230,7 +235,11 @@ export async function restoreUpsunBackup(
     const why = restorability === true ? 'The new environment has no name.' : restorability;
     throw upsunErrors.refused({ message: `The backup ${backup.id} can't be restored: ${why}` });
   }
-  if (target.existing !== undefined) await ensureEnvironmentReady(api, id, answers, context);
+  if (target.existing !== undefined) {
+    // An activation already deploys the apps, with the data of the parent.
+    if (isForRehearsals(target.existing)) await turnOffMail(api, id, context);
+    await ensureEnvironmentReady(api, id, answers, context);
+  }
   const href = backup._links['#restore'];
   const path = `${api.environment(sourceId)}${encodePath('backups', backup.id)}/restore`;
   await runActivity(api, context, {
@@ -240,6 +249,7 @@ export async function restoreUpsunBackup(
     type: RESTORE_ACTIVITY,
     affectedEnvironment: id,
   });
+  if (isTemporaryName(id)) await turnOffMail(api, id, context);
   const after = await api.backup(sourceId, backup.id, signal).catch((error: unknown) => {
     // The restore has succeeded. Only the backup's current state is unknown.
     context.log.warn(`The backup could not be read afterwards: ${String(error)}`);

@@ -517,6 +517,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
           rehearsedIn: 'rehearsal-1',
           items: [{ severity: 'warning', code: 'x.costs', title: 'rehearsal-1 may cost money' }],
         });
+      fakes.rehearsalRisks = () => [];
       fakes.removeRehearsal = () => undefined;
     });
 

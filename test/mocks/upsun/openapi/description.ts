@@ -178,6 +178,12 @@ const paths: Paths = {
   },
   '/projects/{projectId}/environments/{environmentId}': {
     get: operation('get-environment', environment, withLinks(environments.environment)),
+    patch: operation(
+      'update-environment',
+      environment,
+      accepted,
+      requiresBody(environments.environmentPatch),
+    ),
     delete: operation('delete-environment', environment, accepted),
   },
   '/projects/{projectId}/environments/{environmentId}/activate': {

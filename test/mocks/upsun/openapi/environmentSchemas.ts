@@ -20,6 +20,23 @@ const size = closed({
   disk: orNull(integer),
 });
 
+const addressGrants = list(closed({ permission: oneOf('allow', 'deny'), address: text }));
+
+export const environmentPatch: Schema = closed(
+  {},
+  {
+    name: text,
+    title: text,
+    attributes: map(text),
+    type: oneOf('development', 'production', 'staging'),
+    parent: orNull(text),
+    clone_parent_on_create: flag,
+    http_access: closed({}, { is_enabled: flag, addresses: addressGrants, basic_auth: map(text) }),
+    enable_smtp: flag,
+    restrict_robots: flag,
+  },
+);
+
 export const environment: Schema = closed({
   id: text,
   created_at: orNull(dateTime),
@@ -39,7 +56,7 @@ export const environment: Schema = closed({
   status: oneOf('active', 'deleting', 'dirty', 'inactive', 'paused'),
   http_access: closed({
     is_enabled: flag,
-    addresses: list(closed({ permission: oneOf('allow', 'deny'), address: text })),
+    addresses: addressGrants,
     basic_auth: map(text),
   }),
   enable_smtp: flag,
