@@ -6,7 +6,7 @@ import { confirmRehearsalRisks } from '../../../flows/restore/confirmRehearsalRi
 import { terminalDialog } from '../../terminal/terminalDialog';
 import { countedObjects } from '../../../text/terminal';
 import { withKeys } from '../../options/keys';
-import { cliErrors } from '../../cliErrors';
+import { cliErrors, EXIT } from '../../cliErrors';
 import type { Cli, WithCli } from '../../cli';
 import { findHostedBackup, resolveHostedCluster, hostedRefOf } from '../../lookup/hostedBackups';
 import { startedText } from '../../../sheets/databases';
@@ -85,6 +85,7 @@ export async function rehearse(cli: Cli, text: string, options: RehearseOptions)
     cli.out.text(`${verdict}  ${source.name}: ${done} in ${seconds} s${objectsText}.\n`);
     for (const one of databases) cli.out.text(`${startedText(one)}.\n`);
     if (message !== '') cli.out.alert(message);
+    if (rehearsal.partial) cli.outcome.exit = EXIT.incomplete;
     return;
   }
   cli.out.text(`FAILED  ${source.name}\n`);
