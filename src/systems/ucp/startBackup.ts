@@ -165,6 +165,9 @@ export async function startUcpBackup(
     stream: stdout,
     systemVersion: version.text,
     notes,
+    // A restore is often the fix for an unhealthy UCP, so its safety backup has to count.
+    ...(!on.controller.healthy &&
+      request.purpose !== 'safety' && { incomplete: [`manager/${on.name}`] }),
     origin: originOf(version, on, found),
     ...(passphrase !== undefined && { preEncrypted: true }),
     validate: (report) => void notes.push(...archiveWarnings(version, report)),
@@ -197,7 +200,7 @@ function backupNotes(version: UcpVersion, { name, leader, controller }: BackupCa
     ...(controller.healthy
       ? []
       : [
-          `UCP on ${name} was not healthy (${controller.status}): data may be missing from the backup.`,
+          `UCP on ${name} was not healthy (${controller.status}): data may be missing from the backup. Back up again when it is healthy.`,
         ]),
     ...(version.isDocumented
       ? []

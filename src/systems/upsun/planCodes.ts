@@ -28,7 +28,7 @@ export const upsunPlanCodes = {
     noBranch: 'The external repository has no branch for the environment.',
     noParent: 'The parent environment does not exist.',
     noPlace: 'The environment has no such database or mount that an app can reach.',
-    noRoom: 'The backup on the platform may push out an older one.',
+    noRoom: 'The platform has no room for its backup, or may push out an older one.',
     noWayBack: 'You may not get the present data back exactly.',
     notActive: 'The environment is not active.',
     notInExport: "An object can't be restored from this export.",

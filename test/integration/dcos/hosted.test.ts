@@ -228,12 +228,21 @@ describe('DC/OS: backups of the backup service', function () {
     assert.deepEqual(site.requestsMatching(/^(POST \/system|DELETE)/), []);
   });
 
-  it('warn about another DC/OS version, and before the last restorable one is deleted', async () => {
+  it('need consent for another DC/OS version, and warn before the last restorable one is deleted', async () => {
     const { server } = site;
     const old = server.addBackup('old-one', { dcos_version: '1.13' });
-    const { items } = await site.plan(old);
+    const { items, possible } = await site.plan(old);
+    assert.equal(possible, false);
     assert.match(items.find(({ code }) => code === 'dcos.version')?.title ?? '', /1\.13.*2\.1\.0/);
     const cluster = await site.cluster();
+    const source = { kind: 'hosted' as const, id: old };
+    const accepting = {
+      source,
+      cluster,
+      choices: { accept: ['dcos.version'] },
+      safetyBackup: true,
+    };
+    assert.equal((await site.operations.planRestore(accepting, site.context())).possible, true);
     const removal = async (id: string) => {
       const plan = await site.operations.planHostedRemove({ cluster, ref: { id } }, site.context());
       return plan.items.map(({ severity, code }) => `${severity} ${code}`);

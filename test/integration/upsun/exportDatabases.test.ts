@@ -221,8 +221,9 @@ describe('The databases of an Upsun export', () => {
     assert.equal(await sql('INSERT INTO t DEFAULT VALUES; TABLE t; TABLE open'), '1\n2\n1\n2');
     await sql('INSERT INTO "Fixed" VALUES (2)', superuser);
     const withRows = await shop.backUp('', 4);
+    assert.match(await shop.run(`restore ${withRows} --yes`, 3), /--accept upsun.extensionRows/);
     assert.match(
-      await shop.run(`restore ${withRows} --yes`),
+      await shop.run(`restore ${withRows} --yes --accept upsun.extensionRows`),
       /rows of public.Fixed .* not restored/,
     );
   });

@@ -367,8 +367,10 @@ describe('An Upsun export', () => {
       await shop.run(`${restore} --dry-run --conflict replace --verbose`),
       /variables get the values of the export: project\/url \[/,
     );
+    const onlyMail = `${restore} --dry-run --only variable/project/mail`;
+    assert.match(await shop.run(onlyMail, 3), /--accept upsun.secretsLost/);
     assert.match(
-      await shop.run(`${restore} --dry-run --only variable/project/mail`),
+      await shop.run(`${onlyMail} --accept upsun.secretsLost`),
       /WARNING: No safety backup will contain .*: project\/mail/,
     );
   });

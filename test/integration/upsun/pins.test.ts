@@ -202,12 +202,13 @@ describe('Upsun: pins', function () {
       assert.ok(ids().includes(pinned));
     });
 
-    it('plans a restore without a safety backup', async () => {
+    it('blocks a restore, because its safety backup might replace one', async () => {
       const source = { kind: 'hosted', id: newest, group: 'main' } as const;
       const request = { source, cluster: await site.cluster(), choices: {}, safetyBackup: true };
       const plan = await site.operations.planRestore(request, site.context());
       assert.equal(plan.safetyBackup, false);
       assert.notEqual(plan.noSafetyBackup, undefined);
+      assert.equal(plan.possible, false);
     });
   });
 });

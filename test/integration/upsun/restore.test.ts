@@ -25,11 +25,12 @@ describe('Upsun: a restore', function () {
     backup: Backup,
     answers: Record<string, string> = {},
     safetyBackup = false,
+    accept: string[] = [],
   ): Promise<HostedRestorePlan> => {
     const cluster = await site.cluster();
     return expectHostedPlan(
       site.operations.planRestore(
-        { source: sourceOf(backup), cluster, choices: { answers }, safetyBackup },
+        { source: sourceOf(backup), cluster, choices: { answers, accept }, safetyBackup },
         site.context(),
       ),
     );
@@ -159,14 +160,14 @@ describe('Upsun: a restore', function () {
   it('makes a safety backup that is pushed out before the good one', async () => {
     limit('staging', 2);
     const good = await backUp('staging');
-    await carryOut(await plan(good, {}, true));
+    await carryOut(await plan(good, {}, true, ['upsun.evicts']));
     const { safetyBackup } = await carryOut(await plan(good, {}, true));
     assert.deepEqual(manualIds('staging'), [good.id, safetyBackup].sort());
     const next = await backUp('staging');
     assert.deepEqual(manualIds('staging'), [good.id, next.id].sort());
   });
 
-  it('makes no safety backup if it would evict the newest good or a pinned backup', async () => {
+  it('can make no safety backup if it would evict the newest good or a pinned backup', async () => {
     const reason = async () =>
       (await plan(manual('main'), { target: 'staging' }, true)).noSafetyBackup ?? '';
     limit('staging', 1);
@@ -180,7 +181,7 @@ describe('Upsun: a restore', function () {
     assert.match(await reason(), /would replace a pinned backup/);
   });
 
-  it('names what the safety backup evicts', async () => {
+  it('lets the safety backup evict a good backup only if the user accepts that', async () => {
     limit('staging', 2);
     const oldest = manual('staging');
     await backUp('staging');
@@ -188,24 +189,27 @@ describe('Upsun: a restore', function () {
     assert.equal(planned.safetyBackup, true);
     const line = planned.items.find(({ code }) => code === 'upsun.evicts');
     assert.ok(line?.title.includes(oldest.id), line?.title);
+    await site.refused(carryOut(planned), 'core.notRestorable');
+    assert.ok(manualIds('staging').includes(oldest.id));
     const without = await plan(manual('main'), { target: 'staging' }, false);
     assert.ok(!codes(without).includes('upsun.evicts'));
+    await carryOut(await plan(manual('main'), { target: 'staging' }, true, ['upsun.evicts']));
+    assert.ok(!manualIds('staging').includes(oldest.id));
   });
 
-  it('makes no safety backup if it would evict the backup to restore', async () => {
+  it('is refused if its safety backup would evict the backup to restore, unless the user wants none', async () => {
     limit('staging', 1);
     const backup = manual('staging');
     const planned = await plan(backup, {}, true);
-    assert.equal(planned.possible, true);
-    assert.equal(planned.safetyBackup, false);
-    assert.match(planned.noSafetyBackup ?? '', /backup that you want to restore/);
-    await carryOut(planned);
+    assert.match(planned.noSafetyBackup ?? '', /backup that you want to restore.*Delete a manual/);
+    await site.refused(carryOut(planned), 'core.notRestorable');
+    await carryOut(await plan(backup, {}, false));
     assert.ok(site.mockServer.project().backups.includes(backup));
     assert.deepEqual(restores(), [{ environment_name: 'staging' }]);
     assert.equal(site.sent(/^POST .*\/backup$/).length, 0);
   });
 
-  it('makes no safety backup if the total limit would evict the scheduled backup to restore', async () => {
+  it('can make no safety backup if the total limit would evict the scheduled backup to restore', async () => {
     const { backups, settings } = site.mockServer.project();
     const there = backups.filter(({ environment }) => environment === 'main');
     settings.data_retention = {
@@ -227,7 +231,7 @@ describe('Upsun: a restore', function () {
       planned.noSafetyBackup ?? '',
       /backup that you want to restore.*manual and automatic/,
     );
-    const other = await plan(next, {}, true);
+    const other = await plan(next, {}, true, ['upsun.evicts']);
     assert.equal(other.safetyBackup, true);
     const line = other.items.find(({ code }) => code === 'upsun.evicts');
     assert.ok(line?.title.includes(oldest.id), line?.title);
@@ -262,6 +266,16 @@ describe('Upsun: a restore', function () {
     await carryOut(agreed);
     const order = site.sent(/^POST \/projects/).map(({ line: asked }) => asked.split('/').at(-1));
     assert.deepEqual(order, ['activate', 'restore']);
+  });
+
+  it('resumes a paused target for its safety backup', async () => {
+    limit('staging', 5);
+    site.mockServer.environment('staging').status = 'paused';
+    const answers = { target: 'staging', resume: 'yes' };
+    const { safetyBackup } = await carryOut(await plan(manual('main'), answers, true));
+    assert.equal(site.mockServer.backup(safetyBackup ?? '').environment, 'staging');
+    const order = site.sent(/^POST \/projects/).map(({ line }) => line.split('/').at(-1));
+    assert.deepEqual(order, ['resume', 'backup', 'variables', 'restore']);
   });
 
   it('warns about a target without a branch if the project uses an external repository', async () => {

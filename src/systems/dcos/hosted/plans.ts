@@ -2,7 +2,14 @@ import { SAFETY_LABEL } from '../../../core/backups/hostedPolicy';
 import { toErrorInfo } from '../../../core/errors';
 import type { HostedBackup, HostedRef } from '../../../core/model/model';
 import type { PlanLine, RemovePlan } from '../../../core/model/plan';
-import { warning, info, applicableLines, blocker, blockerOf } from '../../../core/model/planLines';
+import {
+  warning,
+  info,
+  applicableLines,
+  blocker,
+  blockerOf,
+  unlessAccepted,
+} from '../../../core/model/planLines';
 import type {
   RunContext,
   BackupRequest,
@@ -104,7 +111,7 @@ const EXPORT_LINES: PlanLine[] = [
  */
 export async function planDcosRestore(
   dcos: DcosConnections,
-  { ref }: Pick<HostedRestoreRequest, 'ref'>,
+  { ref, choices }: Pick<HostedRestoreRequest, 'ref' | 'choices'>,
   context: RunContext,
 ): Promise<HostedRestoreLines> {
   const api = await dcos.api();
@@ -122,7 +129,9 @@ export async function planDcosRestore(
       typeof listed.restore === 'string' &&
         blocker('dcos.notReady', `The backup is not ready (${listed.stateText})`, listed.restore),
       ...busyLines(list, listed.restore === true ? undefined : listed.id),
-      ...versionLines(backup.version, release.version),
+      ...versionLines(backup.version, release.version).map((line) =>
+        unlessAccepted(line, choices.accept),
+      ),
       MARATHON_RESTARTS,
       killedTasksLine(listed),
       ...deploying,
@@ -140,24 +149,23 @@ export function requireBackup(api: DcosApi, list: readonly ApiBackup[], id: stri
   throw dcosErrors.unknownBackup({ message: `${api.where} lists no backup ${id}.` });
 }
 
-/** Warns if another release made the backup. The documentation does not say whether releases are compatible. */
+/** Returns a blocker if another release made the backup. The documentation does not say whether releases are compatible. */
 export function versionLines(backup: string, cluster: string | undefined): PlanLine[] {
   if (backup === '' || cluster === undefined || isSameRelease(backup, cluster)) return [];
   return [
-    warning(
+    blocker(
       'dcos.version',
       `The backup was made by DC/OS ${backup}, and this is ${cluster}`,
-      'The documentation does not say whether a backup can be restored by another version.',
+      'The documentation does not say whether a backup can be restored by another version. Try it on a test cluster first.',
+      { acceptable: true },
     ),
   ];
 }
 
-/** A backup may have a shorter version than the cluster: 1.10 and 1.10.4 are the same release. */
-function isSameRelease(one: string, other: string): boolean {
-  const a = one.split('.');
-  const b = other.split('.');
-  const length = Math.min(a.length, b.length);
-  return a.slice(0, length).join('.') === b.slice(0, length).join('.');
+/** 1.10, 1.10.3 and 1.10.4 are the same release. */
+function isSameRelease(version: string, other: string): boolean {
+  const releaseOf = (text: string) => text.split('.').slice(0, 2).join('.');
+  return releaseOf(version) === releaseOf(other);
 }
 
 function killedTasksLine({ created }: HostedBackup): PlanLine {

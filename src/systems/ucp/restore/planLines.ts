@@ -49,7 +49,7 @@ function autolockLine({ swarm, unlockKey }: RestoreFacts): PlanLine | undefined 
       'ucp.autolock',
       isGiven ? 'This is not an unlock key' : 'Autolock is on: enter the unlock key of the swarm',
       (isGiven ? 'It must start with SWMKEY-1-. ' : 'UCP can’t restore without it. ') +
-        'To show it, run docker swarm unlock-key on a manager.',
+        'To show it, run docker swarm unlock-key on a manager. UCP takes it only as an argument, which other users of that manager can see during the restore.',
       { asks },
     );
   }

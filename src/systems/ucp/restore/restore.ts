@@ -10,7 +10,7 @@ import { infoSchema } from '../../docker/engine/apiSchemas';
 import type { UcpConnections } from '../api/connections';
 import { ucpErrors } from '../errors';
 import { reachManagers, readMembership, type ReachedManagers } from '../health/managerHealth';
-import { mergeInstallations, readInstallation, type UcpInstallation } from '../installed';
+import { isAbsent, mergeInstallations, readInstallation, type UcpInstallation } from '../installed';
 import { listUcpImages, repositoryFor, type UcpImage } from '../images';
 import { runUcpCommand } from '../container/runCommand';
 import {
@@ -41,6 +41,7 @@ export async function planUcpRestore(
   return {
     items: ucpRestoreLines(facts),
     ...defined({ noSafetyBackup: reason }),
+    ...(isAbsent(facts.installed) && { needsNoSafetyBackup: true }),
     ...(isUninstallChosen(facts) && { removesFirst: true }),
   };
 }

@@ -8,6 +8,8 @@ import { newestFirst } from './backupState';
 export interface Limits {
   manualCount: number | undefined;
   maxBackups: number | undefined;
+  /** The settings could not be read, so they may have any limit. */
+  areUnread?: boolean;
 }
 
 /** @param settings undefined if they could not be read */
@@ -20,6 +22,7 @@ export function limitsOf(
   return {
     manualCount: policy?.default_config?.manual_count,
     maxBackups: policy?.max_backups || undefined,
+    areUnread: settings === undefined,
   };
 }
 

@@ -30,7 +30,7 @@ export type QuotaForecast =
   | { kind: 'fits'; manual: number; limit: number }
   /** These are deleted. There are several if a limit was lowered. */
   | { kind: 'evicts'; evicted: HostedBackup[]; limitsText: string }
-  /** The limit is unknown. If it is reached, `oldest` is deleted. */
+  /** The limit is unknown. `oldest` is set if it may be reached, and is then deleted. */
   | { kind: 'unknown'; manual: number; oldest?: HostedBackup }
   /** No manual backups are kept. */
   | { kind: 'keepsNone' };
@@ -55,17 +55,18 @@ export function forecastQuota(
     return { kind: 'evicts', evicted, limitsText: limitsText(counted, limits) };
   const manual = counted.filter(isManual);
   if (manualCount !== undefined) return { kind: 'fits', manual: manual.length, limit: manualCount };
-  return { kind: 'unknown', manual: manual.length, ...defined({ oldest: manual[0] }) };
+  const mayBeFull = limits.areUnread === true || manual.length >= SMALLEST_PLAN_LIMIT;
+  return {
+    kind: 'unknown',
+    manual: manual.length,
+    ...(mayBeFull && defined({ oldest: manual[0] })),
+  };
 }
 
 /** Returns the backups that another one will or may replace, oldest first. */
 export function backupsAtRisk(quota: QuotaForecast): HostedBackup[] {
   if (quota.kind === 'evicts') return quota.evicted;
-  return quota.kind === 'unknown' &&
-    quota.manual >= SMALLEST_PLAN_LIMIT &&
-    quota.oldest !== undefined
-    ? [quota.oldest]
-    : [];
+  return quota.kind === 'unknown' && quota.oldest !== undefined ? [quota.oldest] : [];
 }
 
 /** Returns what another manual backup replaces: as a line for people, and as data for schedules. */

@@ -77,7 +77,7 @@ export async function planExportRestore(
           'Leave one out, or select another database or mount for it.',
         ),
       unknownPathsLine(request, changes),
-      ...variableLines(variables, planning.survey, request.safetyBackup),
+      ...variableLines(variables, planning.survey, request.safetyBackup, request.choices.accept),
     ),
     changes,
     choices: withAnswer(request.choices, 'target', id),

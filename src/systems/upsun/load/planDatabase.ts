@@ -1,5 +1,5 @@
 import type { PlanLine } from '../../../core/model/plan';
-import { applicableLines, blocker, warning } from '../../../core/model/planLines';
+import { applicableLines, blocker, unlessAccepted, warning } from '../../../core/model/planLines';
 import type { RunContext } from '../../../core/ports';
 import { markedPlaces } from '../../../core/model/restoreRecord';
 import { truncatedListText } from '../../../text/figures';
@@ -30,10 +30,14 @@ export async function planDatabase(
   const skipped = skippedTables(now, report.tables?.[content.id]?.tables);
   if (skipped.length > 0)
     plan.items.push(
-      warning(
-        'upsun.extensionRows',
-        `The rows of ${truncatedListText(skipped)} in ${target.id} are not restored`,
-        "The app may not write these tables of an extension. If rows are missing, ask the vendor's support to add them from the dump.",
+      unlessAccepted(
+        blocker(
+          'upsun.extensionRows',
+          `The rows of ${truncatedListText(skipped)} in ${target.id} are not restored`,
+          "The app may not write these tables of an extension. If rows are missing, ask the vendor's support to add them from the dump.",
+          { acceptable: true },
+        ),
+        choices.accept,
       ),
     );
   const { gaps } = now.facts;

@@ -1,7 +1,7 @@
 /* Without a superuser, most databases must be emptied before a load. Only the platform can save their files first. */
 import { coreErrors, messageOf, rewordError } from '../../../core/errors';
 import type { RestoreChoices } from '../../../core/model/model';
-import type { PlanLine, PlannedChange } from '../../../core/model/plan';
+import type { ListedQuestion, PlanLine, PlannedChange } from '../../../core/model/plan';
 import { blocker } from '../../../core/model/planLines';
 import type { RunContext } from '../../../core/ports';
 import { isActiveChange } from '../../../core/model/restoreChoices';
@@ -29,18 +29,21 @@ export async function planPlatformBackup(
   const backups = marks.markAll(await api.backups(environment.id, signal), environment.id);
   const { line, displaces } = planQuota(backups, await tryReadSettings(api, signal), environment);
   if (displaces === undefined) return { isMade: true };
-  if (displaces.ids === undefined) return { isMade: false };
+  const asking = (...options: (typeof SKIP)[]): { questions: ListedQuestion[] } => ({
+    questions: [{ answer: ROOM_ANSWER, title: 'Backup on the platform', options }],
+  });
+  if (displaces.ids === undefined) {
+    const detail = `${line.title}. Change that, or restore without a backup on the platform.`;
+    const title = "The backup on the platform can't be made";
+    return { isMade: true, blockers: [blocker('upsun.noRoom', title, detail, asking(SKIP))] };
+  }
   const consent = { value: replacingAnswer(displaces.ids), label: line.title };
   if (answer === consent.value) return { isMade: true };
   const noRoom = blocker(
     'upsun.noRoom',
     'The backup on the platform may push out an older one',
     `${line.title}. Allow that, delete another backup, or restore without a backup on the platform.`,
-    {
-      questions: [
-        { answer: ROOM_ANSWER, title: 'Backup on the platform', options: [consent, SKIP] },
-      ],
-    },
+    asking(consent, SKIP),
   );
   return { isMade: true, blockers: [noRoom] };
 }

@@ -1,7 +1,13 @@
 import type { ObjectChange } from '../../../core/model/changeTypes';
 import type { PlannedChange, PlanLine } from '../../../core/model/plan';
 import type { BackupRequest, RunContext } from '../../../core/ports';
-import { applicableLines, info, warning } from '../../../core/model/planLines';
+import {
+  applicableLines,
+  blocker,
+  info,
+  unlessAccepted,
+  warning,
+} from '../../../core/model/planLines';
 import { isActiveChange } from '../../../core/model/restoreChoices';
 import { truncatedListText } from '../../../text/figures';
 import { differingFields } from '../../shared/objects/differences';
@@ -69,6 +75,7 @@ export function variableLines(
   changes: readonly PlannedChange[],
   { environment, variables }: Survey,
   safetyBackup: Pick<BackupRequest, 'encryption'> | undefined,
+  accepted?: readonly string[],
 ): PlanLine[] {
   const keepsSecrets = (safetyBackup?.encryption?.kind ?? 'none') !== 'none';
   const unsaved = variables
@@ -80,11 +87,14 @@ export function variableLines(
   const names = (some: PlannedChange[]) => truncatedListText(some.map(({ name }) => name));
   return applicableLines(
     lost.length > 0 &&
-      warning(
-        'upsun.secretsLost',
-        `No safety backup will contain the current values of these secrets: ${names(lost)}`,
-        'They are overwritten permanently. Save the values first, or leave these variables out.',
-        { destructive: true },
+      unlessAccepted(
+        (safetyBackup ? blocker : warning)(
+          'upsun.secretsLost',
+          `No safety backup will contain the current values of these secrets: ${names(lost)}`,
+          'They are overwritten permanently. Save the values first, or leave these variables out.',
+          { destructive: true, ...(safetyBackup && { acceptable: true }) },
+        ),
+        accepted,
       ),
     written.length > 0 &&
       info(

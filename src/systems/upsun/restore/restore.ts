@@ -1,9 +1,16 @@
 import { halfRestoredText } from '../../../core/backups/halfRestored';
+import { isGoodOnPlatform } from '../../../core/backups/platformBackups';
 import { applicableEntries } from '../../../core/model/sheet';
 import { defined } from '../../../core/util/defined';
 import type { HostedBackup } from '../../../core/model/model';
 import type { PlanLine } from '../../../core/model/plan';
-import { applicableLines, blocker, info, warning } from '../../../core/model/planLines';
+import {
+  applicableLines,
+  blocker,
+  info,
+  unlessAccepted,
+  warning,
+} from '../../../core/model/planLines';
 import type { HostedRestoreLines, HostedRestoreRequest, RunContext } from '../../../core/ports';
 import { ensureEnvironmentReady } from '../environments/activate';
 import { runActivity } from '../api/activities';
@@ -19,7 +26,14 @@ import { encodePath } from '../api/links';
 import { RESTORE_ACTIVITY } from '../api/activityTypes';
 import { BackupMarks, SAFETY_VARIABLE } from '../hosted/backupMarks';
 import { isProtected, limitsOf } from '../hosted/limits';
-import { forecastQuota, backupsAtRisk, backupLabel, planQuota, quotaLine } from '../hosted/quota';
+import {
+  forecastQuota,
+  backupsAtRisk,
+  backupLabel,
+  planQuota,
+  quotaLine,
+  type QuotaForecast,
+} from '../hosted/quota';
 import {
   codeLines,
   invalidAnswerLines,
@@ -58,7 +72,7 @@ export async function planUpsunRestore(
   if (target.existing !== undefined && lacksBackupLink(target.existing)) {
     target.existing = await readEnvironmentWithLinks(api, target.existing.id, signal);
   }
-  const safety = await planSafetyBackup(api, target, found, { settings, marks }, signal);
+  const safety = await planSafetyBackup(api, target, found, { settings, marks, choices }, signal);
   const { existing } = target;
   const restorability = checkRestorable(backup);
   const makesSafetyBackup = safetyBackup && safety.why === undefined;
@@ -85,9 +99,15 @@ export async function planUpsunRestore(
       ...(makesSafetyBackup ? safety.items : []),
     ),
     ...(target.id !== undefined && {
-      safety: { mode: CONSISTENT_MODE, on: target.id, restoring: backup.id },
+      safety: {
+        mode: CONSISTENT_MODE,
+        on: target.id,
+        restoring: backup.id,
+        ...(existing?.status === 'paused' && { answers: { resume: 'yes' } }),
+      },
     }),
     ...defined({ noSafetyBackup: safety.why }),
+    ...(!hasData(existing) && { needsNoSafetyBackup: true }),
   };
 }
 
@@ -153,19 +173,32 @@ function missingBranchLine(
   );
 }
 
+/** A deactivation deletes an environment's data. A pause keeps it. */
+function hasData(environment: Environment | undefined): boolean {
+  return environment !== undefined && environment.status !== 'inactive';
+}
+
+interface SafetyFacts extends Pick<HostedRestoreRequest, 'choices'> {
+  settings: ProjectSettings | undefined;
+  marks: BackupMarks;
+}
+
+const MAKE_ROOM =
+  'Delete a manual backup that you do not need, or set a higher number of them in the retention settings.';
+
 /** Plans the safety backup: returns its plan lines, or the reason why it is not possible. */
 async function planSafetyBackup(
   api: UpsunApi,
   { id, existing }: RestoreTarget,
   { backup, environment: sourceId, environmentBackups }: FoundBackup,
-  { settings, marks }: { settings: ProjectSettings | undefined; marks: BackupMarks },
+  { settings, marks, choices }: SafetyFacts,
   signal: AbortSignal,
 ): Promise<{ items: PlanLine[]; why?: string }> {
   const none = (why: string) => ({ items: [], why });
   if (id === undefined || existing === undefined) {
     return none('The target is a new environment, so no data is replaced.');
   }
-  if (!isActive(existing)) {
+  if (!isActive(existing) && existing.status !== 'paused') {
     return none(`${id} is not active, so it can’t be backed up.`);
   }
   if (lacksBackupLink(existing)) {
@@ -177,7 +210,9 @@ async function planSafetyBackup(
   const marked = marks.markAll(backups, id);
   const quota = forecastQuota(marked, limitsOf(settings, existing), backup.id);
   if (quota.kind === 'keepsNone') {
-    return none(`The retention settings keep no manual backups of ${id}.`);
+    return none(
+      `The retention settings keep no manual backups of ${id}. Set a higher number in them.`,
+    );
   }
   const atRisk = backupsAtRisk(quota);
   const isAtRisk = (kept?: { id: string }) => atRisk.some((other) => other.id === kept?.id);
@@ -192,7 +227,7 @@ async function planSafetyBackup(
       quota.kind === 'evicts'
         ? ['would replace', quota.limitsText]
         : ['might replace', 'The platform does not report how many manual backups it keeps.'];
-    return none(`It ${replaces} ${loss}. ${why}`);
+    return none(`It ${replaces} ${loss}. ${why} ${MAKE_ROOM}`);
   }
   if (marks.pinsError && planQuota(marked, settings, existing).displaces) {
     const why = `the pins could not be read: ${marks.pinsError.message}`;
@@ -205,9 +240,16 @@ async function planSafetyBackup(
         `A safety backup of ${id} is made first, in mode "consistent"`,
         `This pauses its site for 15 to 30 seconds, so that all data is from the same moment. The backup's ID is added to the project variable ${SAFETY_VARIABLE}.`,
       ),
-      quotaLine(quota, id, 'The safety backup'),
+      roomLine(quota, id, choices.accept),
     ],
   };
+}
+
+/** Whoever asks for a restore has not chosen to lose a backup that they could restore instead. */
+function roomLine(quota: QuotaForecast, environment: string, accept?: string[]): PlanLine {
+  const line = quotaLine(quota, environment, 'The safety backup');
+  if (!backupsAtRisk(quota).some(isGoodOnPlatform)) return line;
+  return unlessAccepted({ ...line, severity: 'blocker', acceptable: true }, accept);
 }
 
 /**

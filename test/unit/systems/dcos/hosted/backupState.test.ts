@@ -181,14 +181,15 @@ describe('DC/OS: the result of a restore', () => {
     assert.equal(watch.poll(wire(restores('STATUS_ERROR', { error: 'x' }))), 'failed');
   });
 
-  it('is preceded by a warning if the known parts of the versions differ', () => {
+  it('is blocked if another release made the backup', () => {
     assert.deepEqual(versionLines('1.10', '1.10.4'), []);
     assert.deepEqual(versionLines('2.1.0', '2.1.0'), []);
+    assert.deepEqual(versionLines('2.1.0', '2.1.3'), []);
     assert.deepEqual(versionLines('', '2.1.0'), []);
     assert.deepEqual(versionLines('2.1', undefined), []);
     assert.deepEqual(
       versionLines('1.1', '1.10').map(({ severity, code }) => [severity, code]),
-      [['warning', 'dcos.version']],
+      [['blocker', 'dcos.version']],
     );
   });
 });

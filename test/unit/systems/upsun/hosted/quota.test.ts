@@ -175,9 +175,12 @@ describe('Upsun: the backup that a new one evicts', () => {
       assert.match(line.title, /does not report/);
     }
     // The smallest plan keeps two.
-    const one = forecastQuota([backup('a', 1)], limitsOf(undefined, { type: 'staging' }));
+    const one = forecastQuota([backup('a', 1)], limitsOf(settingsOf(1), { type: 'staging' }));
     assert.deepEqual(backupsAtRisk(one), []);
     assert.equal(quotaLine(one, 'stage').severity, 'info');
+    // Settings that can't be read may keep only one.
+    const unread = forecastQuota([backup('a', 1)], limitsOf(undefined, { type: 'staging' }));
+    assert.equal(backupsAtRisk(unread)[0]?.id, 'a');
   });
 
   it('is none without backups, and a policy that keeps none causes a warning', () => {
