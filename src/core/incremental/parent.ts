@@ -20,8 +20,8 @@ export function parentOf(
 }
 
 /**
- * Whether every write that a content lacks has changed the time of its file. Only such a parent is safe for the files of a
- * database, because restic skips a file that has its parent's time.
+ * Whether every write that a content lacks has changed the time of its file. restic skips a file that has its parent's time,
+ * so some files of any other parent have to be read again.
  */
 export function isExact({ flushed, quiet }: DataContent): boolean {
   return flushed === true || quiet === true;

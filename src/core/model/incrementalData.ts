@@ -37,8 +37,10 @@ const contentSchema = z.object({
   unread: z.array(text).optional(),
   /** It was flushed and read while nothing wrote to it. So every later write changes the time of its file. */
   flushed: z.boolean().optional(),
-  /** As `flushed`, without a pause: the times of its files show that nothing wrote to it, and so did its parent's. */
+  /** As `flushed`, without a pause: the times of its files show that nothing wrote to it. */
   quiet: z.boolean().optional(),
+  /** Unless it is `quiet`: when its flush began, in milliseconds by the node's clock. Only files changed since then may hide a write. */
+  flushedAt: z.number().nonnegative().optional(),
   /** It was read once more, for its SQLite files. So it shares no snapshot, and no parent. */
   alone: z.boolean().optional(),
 });

@@ -1,5 +1,5 @@
 import { isRemote } from '../../core/copies/copyAddress';
-import { hasCode, rewordError } from '../../core/errors';
+import { hasCode, messageOf, rewordError } from '../../core/errors';
 import type { DataContent, RepositoryRef } from '../../core/model/incrementalData';
 import { isExact } from '../../core/incremental/parent';
 import {
@@ -25,7 +25,7 @@ import { listSnapshots } from '../storedFiles';
 import { BackupOutput } from './backupOutput';
 import { HelperBackup } from './helperBackup';
 import { copyWithout } from './helperRewrite';
-import { RecentFiles } from './recentFiles';
+import { findRecentFiles, RecentFiles } from './recentFiles';
 import { readSomeFiles } from '../read/readFiles';
 import { ReplacedFiles } from './replacedFiles';
 
@@ -44,19 +44,31 @@ export class ResticNodeRepository implements NodeRepository {
 
   async save(shell: HelperShell, request: SaveRequest, context: RunContext) {
     if (request.stop !== undefined) return this.saveAtStop(shell, request, request.stop, context);
-    const { reread = [] } = request;
-    const parent = await this.without(shell, request.parent, reread, context.signal);
+    const parent = await this.parentFor(shell, request, context);
     const output = await this.read(shell, { ...request, parent }, context);
     if (parent !== undefined && parent !== request.parent)
       await this.discard(parent, context.signal);
     await this.verify(output, shell, context);
-    const saved = await this.list(output, request, context);
-    const inParent = this.earlier.filter(({ snapshot }) => snapshot === request.parent);
-    // A parent can contain more than its backup names, and nothing is known about that.
-    const isParentExact = (id: string) =>
-      request.parent === undefined || inParent.some((one) => one.id === id && isExact(one));
-    for (const one of saved.contents) if (!isParentExact(one.id)) delete one.quiet;
-    return saved;
+    return this.list(output, request, context);
+  }
+
+  /** Returns the request's parent without the files that may hide a write, so that restic reads them again. */
+  private async parentFor(shell: HelperShell, request: SaveRequest, { signal, log }: RunContext) {
+    const { parent, contents } = request;
+    if (parent === undefined) return undefined;
+    try {
+      const inParent = this.earlier.filter(({ snapshot }) => snapshot === parent);
+      const reread =
+        request.reread ??
+        (await findRecentFiles(this.repository, { snapshot: parent, inParent, contents }, signal));
+      return await this.without(shell, parent, reread, signal);
+    } catch (error) {
+      if (!hasCode(error, 'restic.failed')) throw error;
+      log.info(
+        `All files are read, because the previous snapshot can't be used: ${messageOf(error)}`,
+      );
+      return undefined;
+    }
   }
 
   private async saveAtStop(
@@ -184,11 +196,11 @@ export class ResticNodeRepository implements NodeRepository {
     return new HelperBackup(target, request, context).run();
   }
 
-  /** Sets `quiet` as if the parent hid no write. */
+  /** The parent must have hidden no write. */
   private async list(output: BackupOutput, request: SaveRequest, context: RunContext) {
     const phase = `Listing the new data of ${this.ref.node}`;
     const total = output.summary?.total_files_processed ?? 0;
-    const recent = new RecentFiles(output.flushedAt);
+    const recent = new RecentFiles(() => output.flushedAt);
     let done = 0;
     const onEntry = (id: string, entry: DataEntry) => {
       request.onEntry?.(id, entry);
@@ -197,7 +209,10 @@ export class ResticNodeRepository implements NodeRepository {
         context.progress({ phase, done, total, unit: 'records' });
     };
     const saved = await this.readBack(output, DATA_ROOT, { ...request, onEntry }, context.signal);
-    for (const one of saved.contents) if (!recent.contents.has(one.id)) one.quiet = true;
+    for (const content of saved.contents) {
+      if (recent.contents.has(content.id)) content.flushedAt = output.flushedAt;
+      else content.quiet = true;
+    }
     return { ...saved, recent: [...recent.patterns] };
   }
 

@@ -128,6 +128,7 @@ describe('init, on a machine without an outside connection', function () {
     assert.deepEqual(await clusters(), {
       docker: {
         system: 'docker',
+        encryption: 'none',
         host: 'unix:///var/run/docker.sock',
         policy: { at: '02:00', schedules: [{ interval: '1d', count: 14 }] },
         copies: [join(home.HOME ?? '', 'nas')],
@@ -225,7 +226,12 @@ describe('init, on a machine without an outside connection', function () {
       ...ONLY_ADD,
     ]);
     const token = { secret: 'new.token' };
-    assert.deepEqual((await clusters())['new'], { ...old, address: ADDRESS, token });
+    assert.deepEqual((await clusters())['new'], {
+      ...old,
+      address: ADDRESS,
+      token,
+      encryption: 'none',
+    });
   });
 
   it('keeps the cluster after Ctrl-C, and then proposes only what it lacks', async () => {
@@ -283,9 +289,10 @@ describe('init, on a machine without an outside connection', function () {
       old: { system: 'unknown' },
       docker: {
         system: 'swarm',
+        encryption: 'none',
         host: engine.host,
       },
-      prod: { system: 'consul', address: ADDRESS, token: { env: 'MY_TOKEN' } },
+      prod: { system: 'consul', address: ADDRESS, encryption: 'none', token: { env: 'MY_TOKEN' } },
     });
   });
 

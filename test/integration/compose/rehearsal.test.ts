@@ -178,7 +178,8 @@ describe('A rehearsal by a user who may only run docker', function () {
 
   it('leaves out a volume that would fill the disk, and says so', async () => {
     await inWeb('head -c 25000000 /dev/zero > /data/filler');
-    const { said } = await rehearse().finally(() => inWeb('rm /data/filler'));
+    const { code, said } = await rehearse().finally(() => inWeb('rm /data/filler'));
+    assert.equal(code, 4, said);
     assert.match(said, /^PARTIAL .*1 volume, 2 folders.*shop_data \(it needs about .* can spare/);
     assert.match((await asUser('status', '--deep')).said, /was partly done .*shop_data/);
   });

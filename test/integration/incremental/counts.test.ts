@@ -14,7 +14,12 @@ import { useQuickResticKeys } from '../../programs/storage/restic';
 import { leftoverIds } from '../swarm/support/adapterFixture';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { PASSPHRASE } from '../swarm/support/swarmFixture';
-import { IncrementalSite, NEVER, type MadeIncremental } from './support/incrementalSite';
+import {
+  IncrementalSite,
+  NEVER,
+  SETTLING_MS,
+  type MadeIncremental,
+} from './support/incrementalSite';
 import { startRequestRelay, type RequestRelay } from './support/requestRelay';
 
 type Counts = Record<'requests' | 'images' | 'helpers' | 'runningHelpers' | 'resticStarts', number>;
@@ -85,6 +90,7 @@ describe('The work on a Docker engine', () => {
     relay = await startRequestRelay({ path }, { path: site.engine.socket });
     site.cluster.host = `unix://${path}`;
     await site.inVolume('data', 'echo saved > rows');
+    await sleep(SETTLING_MS);
     backup = await site.backUp();
   });
   after(async () => {
@@ -155,6 +161,7 @@ describe('The work on a Docker engine', () => {
 
   it('is one helper that reads for the plan, and one that restores two volumes, with --yes', async () => {
     await site.inVolume('second', 'echo saved > rows');
+    await sleep(SETTLING_MS);
     backup = await site.backUp({ mode: 'live' });
     await site.inVolume('second', 'echo changed > rows');
     await site.inVolume('data', 'echo changed again > rows');

@@ -23,7 +23,7 @@ describe('Setting up backups of Kubernetes', function () {
     assert.equal(code, 0, err);
     const { clusters } = parse(await readFile(at.config, 'utf8')) as { clusters: unknown };
     assert.deepEqual(clusters, {
-      prod: { system: 'kubernetes', kubeconfig, context: 'test' },
+      prod: { system: 'kubernetes', kubeconfig, context: 'test', encryption: 'none' },
     });
     assert.match((await init('again')).err, /No new cluster was found/);
   });

@@ -119,7 +119,7 @@ describe('a rehearsal of Vault', function () {
 
   it('says what it has not proved without keys', async () => {
     const { code, out, err } = await site.cli.run(['rehearse', good.manifest.id], env);
-    assert.equal(code, 0, err);
+    assert.equal(code, 4, err);
     assert.match(out, /^PARTIAL /);
     const shown = await site.cli.run(['show', good.manifest.id]);
     for (const text of [out + err, shown.out])

@@ -172,7 +172,7 @@ async function saveNodes(
           ...jointStop,
           compared: comparedIn(groups, engine, preparation),
         })
-      : backup.run(groups, pausing, stage === 'logged'));
+      : backup.run(groups, pausing));
   };
   await Promise.all(nodes.map((one) => saveNode(one).catch((error: unknown) => stop.abort(error))));
   throwIfCancelled(context.signal);

@@ -31,7 +31,7 @@ export function nodeNamesIn(contents: Contents): string[] {
 /**
  * Plans how to rehearse all nodes of a backup on a single node. An engine can have only one volume of a name, but a
  * swarm has one per node, so volumes with the same name are restored in separate rounds. Volumes stored outside Docker
- * are left out, because they would point to the real cluster's data.
+ * become plain ones, so only their files are compared.
  */
 export async function planSingleNodeRounds(
   host: string,
@@ -45,14 +45,16 @@ export async function planSingleNodeRounds(
     [WITHOUT_CONTAINERS]: 'yes',
   };
   const volumeRounds: Volume[][] = [[]];
+  /** The objects whose definitions must differ in the rehearsal. */
+  const redefined = new Set<string>();
   const except = nodes.map((node) => `node/${node}`);
   for (const { path: folder } of contents.list('volume/', NO_LIMIT).entries) {
     for (const { path, kind } of contents.list(folder, NO_LIMIT).entries) {
       if (kind !== 'volume') continue;
       const volume = { path, name: path.slice(folder.length) };
       const value = await readObjectJson(contents, path);
-      if (externalStorageOf({ value }) !== undefined || isInMemoryVolume({ value }))
-        except.push(path);
+      if (externalStorageOf({ value }) !== undefined) redefined.add(path);
+      if (isInMemoryVolume({ value }) || 'ClusterVolume' in value) except.push(path);
       else {
         const round = volumeRounds.find((one) => one.every(({ name }) => name !== volume.name));
         if (round === undefined) volumeRounds.push([volume]);
@@ -65,11 +67,10 @@ export async function planSingleNodeRounds(
     const nodeNetworks = objectAt(await readObjectJson(contents, path), ON_NODES);
     if (Object.keys(nodeNetworks).length > 1) except.push(path);
   }
-  const pinnedServices = new Set<string>();
   if (nodes.some((node) => node !== host)) {
     for (const { path } of contents.list('service/', NO_LIMIT).entries) {
       // The service refers to its node by ID, which is different in the rehearsal.
-      if (NODE_ID_CONSTRAINT.test(await readObjectText(contents, path))) pinnedServices.add(path);
+      if (NODE_ID_CONSTRAINT.test(await readObjectText(contents, path))) redefined.add(path);
     }
   }
   const later = volumeRounds.slice(1);
@@ -87,7 +88,7 @@ export async function planSingleNodeRounds(
     bounds: [BLOCKER_CODES.mountedElsewhere],
     kindOf: ({ id, kind }) => (isFolderId(id) ? 'folder' : kind),
     mapPath(path, id) {
-      if (pinnedServices.has(path) || SWARM_SECRET.test(path)) return undefined;
+      if (redefined.has(path) || SWARM_SECRET.test(path)) return undefined;
       if (!isFolderId(id)) return path.replace(/^volume\/[^/]+\//, `volume/${host}/`);
       // A single file is at the top of its volume.
       const inside = path.slice(path === id ? id.lastIndexOf('/') : id.length);

@@ -2,13 +2,20 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Progress } from '../../../../src/core/ports';
 import { openRepository } from '../../../../src/restic/read/dataReader';
 import { run, startProcess } from '../../../programs/processes';
 import { testsAllCrashes } from '../../../support/crash/points';
 import { expectError } from '../../../support/expectError';
-import { IncrementalSite, NEVER, type MadeIncremental } from '../support/incrementalSite';
+import {
+  IncrementalSite,
+  NEVER,
+  SETTLING_MS,
+  type MadeIncremental,
+} from '../support/incrementalSite';
 import { snapshotsAround } from '../support/snapshots';
+import { whileCounting } from '../support/whileCounting';
 
 const DATA = 'volume/node1/data';
 
@@ -36,6 +43,7 @@ describe('A live incremental backup', () => {
       'data',
       'head -c 20M /dev/urandom > big; printf old > small; touch -d @9 small',
     );
+    await sleep(SETTLING_MS);
     first = await site.backUp(
       {},
       beforeRestic(() => (inspected = dockerNow('inspect', runningHelper()))),
@@ -76,6 +84,18 @@ describe('A live incremental backup', () => {
     );
   });
 
+  it('misses no write to a memory-mapped file, and reads no other file again for it', async () => {
+    const { count } = await whileCounting(site, (progress) => site.backUp({}, { progress }));
+
+    const next = await site.backUp();
+
+    await site.inVolume('data', 'rm mapped');
+    assert.equal(await site.read(next, DATA, 'mapped'), count);
+    const snapshots = await snapshotsAround(site, next);
+    assert.equal(snapshots.length, 4);
+    assert.ok((snapshots.at(-1)?.summary.files_unmodified ?? 0) >= 1);
+  });
+
   it('is incomplete for an unreadable file or a failed dump, but not for files that vanish or are excluded', async () => {
     // No program can open a path of over 4,096 bytes.
     await site.inVolume('deep', 'n=$(printf %0200d 1); for i in {1..22}; do mkdir $n; cd $n; done');
@@ -110,7 +130,7 @@ describe('A live incremental backup', () => {
     assert.match(String(made.manifest.notes), /exit code 7[^]*file name too long/);
     const contentOf = (id: string) => made.data.contents.find((one) => one.id === id);
     assert.deepEqual([contentOf(`folder/node1${folder}`)?.bytes, contentOf(DATA)?.files], [4, 2]);
-    assert.equal((await snapshotsAround(site, made)).length, 3);
+    assert.equal((await snapshotsAround(site, made)).length, 5);
   });
 
   it('lets the group of a shared backup folder use the repository', async () => {

@@ -1,32 +1,25 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { coreErrors } from '../../../../src/core/errors';
 import type { BackupFile } from '../../../../src/core/model/model';
 import { backUp } from '../../../../src/core/operations/backup/backup';
 import type { Progress } from '../../../../src/core/ports';
-import { ensureDebianPackage } from '../../../programs/debian';
-import { noLog } from '../../../programs/log';
-import { run, startProcess } from '../../../programs/processes';
+import { run } from '../../../programs/processes';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
-import { waitFor } from '../../../programs/wait';
 import { expectError } from '../../../support/expectError';
 import { expectStored } from '../../../support/expectResult';
-import { IncrementalSite, NEVER, type MadeIncremental } from '../support/incrementalSite';
+import {
+  IncrementalSite,
+  SETTLING_MS,
+  NEVER,
+  type MadeIncremental,
+} from '../support/incrementalSite';
 import { snapshotsAround } from '../support/snapshots';
+import { whileCounting } from '../support/whileCounting';
 
 const DATA = 'volume/node1/data';
-
-/** Counts in a memory-mapped file. */
-const COUNTER = `
-import itertools, mmap, sys, time
-with open(sys.argv[1], 'r+b') as file:
-    memory = mmap.mmap(file.fileno(), 0)
-for count in itertools.count(1):
-    memory[:] = b'%08d' % count
-    time.sleep(0.002)
-`;
 
 describe('A safety backup of Docker', () => {
   useQuickResticKeys();
@@ -55,30 +48,11 @@ describe('A safety backup of Docker', () => {
     return { ref, manifest, data: manifest.incremental };
   }
 
-  /** Runs work while the counter runs, until restic has read for the first time. Returns the last count. */
-  async function whileCounting<T>(work: (progress: Progress) => Promise<T>) {
-    const python = await ensureDebianPackage('python3', 'python3', noLog);
-    const file = (await site.inVolume('data', 'printf %08d 0 > mapped; realpath mapped')).trim();
-    const counter = startProcess(python, ['-c', COUNTER, file]);
-    try {
-      await waitFor('a count', async () => Number(await readFile(file, 'utf8')) || undefined, {
-        timeoutMs: 60_000,
-      });
-      const made = await work(({ phase }) => {
-        if (phase.startsWith('Listing')) void counter.stop('SIGKILL');
-      });
-      return { made, count: await readFile(file, 'utf8') };
-    } finally {
-      await counter.stop('SIGKILL');
-    }
-  }
-
   before(async () => {
     site = await IncrementalSite.make();
     await site.inVolume('data', 'head -c 1M /dev/urandom > big');
     await site.engine.docker('run', '-d', '--name=app', '-vdata:/data', 'shell:1', 'sleep', '999');
-    // A file that has just changed is always read again.
-    await sleep(2000);
+    await sleep(SETTLING_MS);
   });
   beforeEach(() => {
     site.configure({});
@@ -111,7 +85,7 @@ describe('A safety backup of Docker', () => {
   it('has the last write, also to a memory-mapped file, and reads only those files in the stop', async () => {
     const stop = () => site.inVolume('data', 'printf last > row');
 
-    const { made, count } = await whileCounting(async (progress) =>
+    const { made, count } = await whileCounting(site, async (progress) =>
       incremental(await save([DATA], stop, progress)),
     );
 
@@ -124,7 +98,7 @@ describe('A safety backup of Docker', () => {
   });
 
   it('builds on no live backup that may hide a write, and reads once if nothing runs', async () => {
-    const { count } = await whileCounting((progress) => site.backUp({}, { progress }));
+    const { count } = await whileCounting(site, (progress) => site.backUp({}, { progress }));
     await site.engine.docker('rm', '-f', 'app');
     const events: string[] = [];
 

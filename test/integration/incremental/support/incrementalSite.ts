@@ -25,6 +25,8 @@ import {
 import type { ClusterDependencies } from '../../../../src/core/ports';
 
 export const NEVER = new AbortController().signal;
+/** After this time, a file can hide no write from a backup, so the next one does not read it again. */
+export const SETTLING_MS = 2000;
 
 const sharedEngine = oneForAllTests(async () => {
   const engine = await startEngine({ hostname: 'node1' });

@@ -1,6 +1,6 @@
 import { hasCode, isClusterBackupError, throwIfCancelled } from '../../../../../core/errors';
 import type { DataContent } from '../../../../../core/model/incrementalData';
-import { parentOf, isExact } from '../../../../../core/incremental/parent';
+import { parentOf } from '../../../../../core/incremental/parent';
 import type {
   HelperShell,
   NodeRepository,
@@ -54,8 +54,6 @@ interface LivePass {
 export class NodeBackup {
   /** A snapshot that was read live may hide a write to a memory-mapped file, so no pause builds on it. */
   private readonly flushed: DataContent[];
-  /** What a read without a pause may build on. */
-  private parents: readonly DataContent[];
   /** The snapshot of each content, by ID. */
   private readonly kept = new Map<string, SavedSnapshot>();
 
@@ -66,19 +64,12 @@ export class NodeBackup {
     private readonly context: RunContext,
     private readonly sqlite?: SqlitePause,
   ) {
-    this.parents = repository.earlier;
     this.flushed = repository.earlier.filter(({ flushed }) => flushed === true);
   }
 
-  /** @param needsExactParent see `isExact` */
-  async run(
-    groups: readonly VolumeGroup[],
-    pausing: Pausing | undefined,
-    needsExactParent: boolean,
-  ): Promise<void> {
+  async run(groups: readonly VolumeGroup[], pausing: Pausing | undefined): Promise<void> {
     const all = groups.flatMap(({ volumes }) => volumes);
     const live = groups.filter((group) => !wantsPause(group)).flatMap(({ volumes }) => volumes);
-    if (needsExactParent) this.parents = this.parents.filter(isExact);
     await this.orRecordFailure(all, async () => {
       await ensureHelperImage(this.host, this.context);
       for (const group of [...groups.filter(wantsPause), ...this.liveGroups(live)]) {
@@ -109,7 +100,7 @@ export class NodeBackup {
       await withResticHelper(this.host, group.volumes, signal, async (shell) => {
         if (pausing !== undefined && wantsPause(group))
           await this.saveConsistent(shell, group, pausing);
-        else this.keep(group, await this.save(shell, group, this.parents));
+        else this.keep(group, await this.save(shell, group, this.repository.earlier));
         for (const place of group.volumes) await this.saveSqlite(shell, place);
       });
     } catch (error) {
@@ -128,7 +119,7 @@ export class NodeBackup {
 
   private async saveConsistent(shell: HelperShell, group: VolumeGroup, pausing: Pausing) {
     if (group.live !== undefined) {
-      this.keep(group, await this.save(shell, group, this.parents), group.live);
+      this.keep(group, await this.save(shell, group, this.repository.earlier), group.live);
       return;
     }
     if (runningNames(group).length === 0) return this.savePaused(shell, group, pausing);
@@ -153,7 +144,7 @@ export class NodeBackup {
       this.flushed.toReversed().map(({ id, time }) => [id, Date.parse(time)]),
     );
     const changedBytes = new Map<string, number>();
-    const saved = await this.save(shell, group, this.parents, {
+    const saved = await this.save(shell, group, this.repository.earlier, {
       onEntry: (id, { ctime, size }) => {
         if (Date.parse(ctime) < (flushedAt.get(id) ?? 0)) return;
         changedBytes.set(id, (changedBytes.get(id) ?? 0) + size);
