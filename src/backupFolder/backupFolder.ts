@@ -45,6 +45,7 @@ import { FolderWatch } from './watch';
 import { FolderWriter, withReplacement } from './writer';
 import { withFileTimeout } from '../host/fs/smallFile';
 import { thisMachine } from '../host/environment/thisMachine';
+import { markPlainCopies } from './copies/plainCopiesMark';
 
 /** Backup folders are opened often and briefly, so the logged warnings are shared. */
 const loggedWarnings = new Set<string>();
@@ -254,6 +255,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       await identity.assertMounted(cluster);
       await writeOtherCluster(clusterFolder(cluster), record);
     },
+    markPlainCopies: (cluster, to, hasAny) => markPlainCopies(root, cluster, to, hasAny),
     renames: () => readRenames(root),
     get: async (id) => (await find(id))?.backup,
     begin: (id) => identity.begin(id),

@@ -8,6 +8,7 @@ import { isByCommandLine } from '../host/state/activityOwnerLabel';
 import { counted, listText } from '../text/figures';
 import { askMissingBucketKeys } from './bucketKeys';
 import type { Cli } from './cli';
+import { EXIT } from './cliErrors';
 import { copyBusyText, copyToLocations } from './copyToLocations';
 import { flushStream } from './terminal/terminal';
 import { actionCommand } from './terminal/programCall';
@@ -26,7 +27,7 @@ const MAX_AGENT_IDLE_MS = 2 * 86_400_000;
 
 /**
  * Copies new backups to the configured locations, and prints the results. The backups are already made and reported,
- * whatever happens here.
+ * whatever happens here. A failure sets the exit code, except for a safety backup, whose restore is what counts.
  *
  * @throws `core.cancelled`, with a message that says what is kept
  */
@@ -64,6 +65,11 @@ async function printCopyResult(
   for (const text of defectTexts(report)) out.alert(text);
   if (error === undefined) {
     out.note(`${backup} was copied to ${location}.`);
+    return;
+  }
+  if (!isSafety) cli.outcome.exit ||= EXIT.incomplete;
+  if (error.code === 'core.encryptionUndecided') {
+    out.alert(`${error.message} ${out.nextStep(error)}`);
     return;
   }
   if (error.code === 'copies.notLocked') {

@@ -8,6 +8,9 @@ import type { Operations } from '../runtime/operations';
 import type { RunContext } from '../core/ports';
 import type { Cli } from './cli';
 import { actionCommand } from './terminal/programCall';
+import { isPlain, manifestAt } from '../core/copies/encryptedCopies';
+import { type CopyEncryption, copyEncryptionOf } from '../runtime/cluster/copyEncryption';
+import { resolveClusterSecrets } from './secrets';
 
 /** A cluster whose backups are to be copied, and the locations to copy them to. */
 export interface CopyJob {
@@ -43,7 +46,9 @@ export async function copyToLocations<J extends CopyJob>(
         `Backups of "${config.name}" are not copied to ${locationText(to)}, which has "readOnly" in the configuration.`,
       );
   }
-  const results = jobs.map((job) => ({ job, reports: new Map<string, CopyReport>() }));
+  const results: { job: J; encryption: CopyEncryption; reports: Map<string, CopyReport> }[] = [];
+  for (const job of jobs)
+    results.push({ job, encryption: await encryptionOf(cli, job), reports: new Map() });
   const locations = new Set(
     jobs.flatMap(({ targets }) => writableLocations(targets).map(({ to }) => to)),
   );
@@ -51,13 +56,13 @@ export async function copyToLocations<J extends CopyJob>(
   const copying = [...locations].map(async (to) => {
     const locationContext = { ...context, progress: progress() };
     let unreachableError: ErrorInfo | undefined;
-    for (const { job, reports } of results) {
+    for (const { job, encryption, reports } of results) {
       const target = writableLocations(job.targets).find((one) => one.to === to);
       if (target === undefined) continue;
       // An unreachable location is not tried again, because each attempt could take minutes.
       const report =
         unreachableError === undefined
-          ? await copyToLocation(operations, job, target, locationContext)
+          ? await copyToLocation(operations, { ...job, encryption }, target, locationContext)
           : { to, copied: [], removed: [], error: unreachableError };
       if (context.signal.aborted) return;
       if (report !== undefined) reports.set(to, report);
@@ -81,10 +86,28 @@ export function copyBusyText(cluster: string, to: string): string {
   return `Another process is copying backups of "${cluster}" to ${locationText(to)}.`;
 }
 
+/** Asks for the passphrase only if a backup may have to be encrypted. */
+async function encryptionOf(cli: Cli, { config, targets }: CopyJob): Promise<CopyEncryption> {
+  const needsEncrypting = async () => {
+    const folder = await cli.services.openFolderOrCopies(config.backupFolder, cli.context.log);
+    const files = await folder.list(config.name);
+    return writableLocations(targets).some(({ to }) =>
+      files.some(({ manifest }) => isPlain({ manifest: manifestAt(to, manifest) })),
+    );
+  };
+  return copyEncryptionOf(config, async (cluster) =>
+    resolveClusterSecrets(cli, cluster, { ask: cli.interactive && (await needsEncrypting()) }),
+  );
+}
+
 /** Never throws. */
 async function copyToLocation(
   operations: Operations,
-  { config: { name, backupFolder, policy }, targets }: CopyJob,
+  {
+    config: { name, backupFolder, policy },
+    targets,
+    encryption,
+  }: CopyJob & { encryption: CopyEncryption },
   target: CopyTarget,
   context: RunContext,
 ): Promise<CopyReport | undefined> {
@@ -94,6 +117,7 @@ async function copyToLocation(
         backupFolder,
         cluster: name,
         targets: [target],
+        encryption,
         // Backups are copied only once to a location given with --to: no policy deletes them there.
         ...(targets === policy?.copies && { policy }),
       },

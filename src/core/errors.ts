@@ -172,6 +172,12 @@ export const coreErrors = errorTable('core', {
   },
   /** The system can't do this, e.g. it has no such backup mode. */
   unsupported: { category: 'usage', next: 'Use a cluster type or backup mode that supports this.' },
+  /** Unencrypted backups would be copied to a bucket or remote, and the configuration has no `encryption`. */
+  encryptionUndecided: {
+    category: 'refused',
+    fix: 'encrypt',
+    next: 'Turn encryption on, or set "encryption": "none".',
+  },
   /** A part of the backup may only be stored encrypted, and the cluster's backups are not. */
   needsEncryption: {
     category: 'refused',

@@ -40,7 +40,7 @@ export class CopyCommands {
   }
 
   async tryCopy(target: CopyTarget, progress: RunContext['progress'] = ignore) {
-    const params = { ...this.where, targets: [target] };
+    const params = { ...this.where, targets: [target], encryption: 'none' as const };
     const reports = await this.operations.copyBackups(params, { ...this.context, progress });
     assert.ok(reports?.[0]);
     return reports[0];

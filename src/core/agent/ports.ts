@@ -29,6 +29,8 @@ export interface AgentCluster {
   /** See `JudgedCluster.storage`. */
   storage?: StorageKind;
   selection?: Selection;
+  /** See `JudgedCluster.encryption`. */
+  encryption?: 'on' | 'undecided';
   /** Why the cluster's entry can't be read now. The last readable entry stays in use. */
   problem?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
   /** The entry was never read completely. The cluster is only listed and reported; nothing runs for it. */

@@ -44,11 +44,16 @@ export class VerdictTracker {
   ) {}
 
   get current(): Verdict {
-    const { name, key, policy, schedulesMake, unreachable, selection, storage } = this.cluster();
+    const { name, key, policy, schedulesMake, unreachable, selection, storage, encryption } =
+      this.cluster();
     const list = unreachable ? this.unreadable(unreachable) : this.list;
     if (list === undefined) return { state: 'unknown', reasons: [] };
     const judged = { name, key, policy: schedulesMake === 'exports' ? undefined : policy };
-    const verdict = verdictOf(list, { ...judged, selection, storage }, this.deps.clock.now());
+    const verdict = verdictOf(
+      list,
+      { ...judged, selection, storage, encryption },
+      this.deps.clock.now(),
+    );
     const isWanted = (at: string) => policy.copies?.some(({ to }) => to === at);
     return withGoneCopies(verdict, (at) => (isWanted(at) ? this.goneCopies.get(at) : []), name);
   }

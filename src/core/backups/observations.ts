@@ -16,6 +16,8 @@ export interface Observations {
   mayLackData?: string | undefined;
   /** Set until the user confirms the new cluster. */
   otherCluster?: OtherClusterCopy | undefined;
+  /** The locations that are known to have unencrypted copies. */
+  plainCopies?: string[] | undefined;
   /** The cluster was added from a location, and may still be empty. */
   awaitsRestore?: boolean | undefined;
   /** With `awaitsRestore`: the location has since got a backup from another machine. */

@@ -176,7 +176,7 @@ export function defaultsSchema(systems: readonly SystemDefinition[]) {
       encryption: encryptionSchema
         .optional()
         .describe(
-          'How backups are encrypted, unless a cluster has its own setting. Default: "none".',
+          'How backups are encrypted, unless a cluster has its own setting. Without any, backups are not encrypted, and are not copied to a bucket or remote.',
         ),
       copies: copies.describe(
         'Locations to which backups are copied, unless a cluster has its own setting. Default: none.',

@@ -56,6 +56,14 @@ const restoreNeedSchema = z.object({
 
 const backupId = z.string().regex(/^[0-9A-HJKMNP-TV-Z]{26}$/);
 
+const fileName = z.string().regex(/^[^/\\]+$/);
+
+const encryptionSchema = z.object({
+  kind: z.enum(['none', 'passphrase', 'openpgp']),
+  /** Key ids of the recipients, 16 hex digits each. */
+  keyIds: z.array(z.string()).optional(),
+});
+
 /** The newest version of a manifest that can be read. */
 export const NEWEST_MANIFEST_VERSION = 11;
 /** The version of a safety backup that has only the files that a restore has replaced. */
@@ -75,7 +83,7 @@ export const manifestSchema = z.object({
   /** Id of the snapshot format, e.g. `consul`. */
   format: z.string(),
   /** The name of the backup's file next to this manifest; never a path. */
-  file: z.string().regex(/^[^/\\]+$/),
+  file: fileName,
   mode: z.string().optional(),
   label: z.string().optional(),
   /** Where the backup was made, in the system's own terms, for a later restore to compare. Contains no secrets. */
@@ -104,11 +112,7 @@ export const manifestSchema = z.object({
     /** Of the plain content. Unknown for an imported file that could not be decrypted. */
     content: sha256.optional(),
   }),
-  encryption: z.object({
-    kind: z.enum(['none', 'passphrase', 'openpgp']),
-    /** Key ids of the recipients, 16 hex digits each. */
-    keyIds: z.array(z.string()).optional(),
-  }),
+  encryption: encryptionSchema,
   /** The snapshot's own identity; what is in it depends on the format. */
   snapshot: z
     .object({
@@ -207,6 +211,16 @@ export const manifestSchema = z.object({
         verified: z.enum(['checksum', 'readBack', 'requests']).optional().catch(undefined),
         /** The lock of the copy and its manifest, as the location has reported it. */
         locked: copyLockSchema.optional().catch(undefined),
+        /** The copy of an unencrypted file was encrypted on its way, so its manifest differs in these fields. */
+        encrypted: z
+          .object({
+            id: backupId,
+            file: fileName,
+            bytes: z.number().int().nonnegative(),
+            sha256: z.object({ stored: sha256, content: sha256.optional() }),
+            encryption: encryptionSchema,
+          })
+          .optional(),
         /** The backup's pin was sent to the copy. */
         pin: z.boolean().optional(),
         /** Since when and why the copy can't be read. It exists, but may or may not be intact. */

@@ -160,6 +160,8 @@ export interface BackupFolder {
   addMovedPlaces?(cluster: string, moves: readonly MovedPlace[]): Promise<void>;
   otherCluster?(cluster: string): Promise<OtherClusterRecord>;
   writeOtherCluster?(cluster: string, record: OtherClusterRecord): Promise<void>;
+  /** Records whether a location has unencrypted copies of a cluster that is encrypted. */
+  markPlainCopies?(cluster: string, to: string, hasAny: boolean): Promise<void>;
   /** Oldest first. */
   renames?(): Promise<ClusterRename[]>;
   get(id: string): Promise<BackupFile | undefined>;

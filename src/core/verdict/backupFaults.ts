@@ -41,6 +41,7 @@ const EFFECTS: Readonly<Partial<Record<Code, Effect>>> = {
   notCopied: 'risk',
   notOpened: 'risk',
   notRunning: 'risk',
+  plainCopies: 'risk',
   rehearsalFailed: 'risk',
   selectionWider: 'risk',
   settingsOff: 'risk',

@@ -7,12 +7,12 @@ import { locationsOf, locationText } from '../copies/copyAddress';
 import { type Protection, protectionOf, reasonsOf } from '../protection/protection';
 import { backUpAgain, LASTING, type ProtectionCode } from '../protection/reasons';
 import type { Selection } from '../protection/selection';
-import { overdueCopies } from '../policy/copyDue';
 import { backupDueOf } from '../schedule/backupDue';
 import { applicableEntries } from '../model/sheet';
 import type { BackupList, UnknownPart } from '../backups/backupList';
 import { CHECK_RUNNER, MIN_RUN_MS } from '../schedule/scheduleRunner';
 import { replaceAdvice } from '../backups/replaceAdvice';
+import { copyReasons } from './copyReasons';
 import { keysChangedReason, unopenedReason } from './keyReasons';
 import { ADD_SERVER, madeElsewhereReason } from './madeElsewhere';
 import { notRunningReason } from './notRunning';
@@ -85,6 +85,7 @@ export interface VerdictReason extends Fixable {
     | 'keysChanged'
     | 'dataUnread'
     | 'copyDamaged'
+    | 'plainCopies'
     | 'undelivered'
     | 'notCopied';
   /** The backup whose file is damaged, missing or not verified, or whose copy is gone. */
@@ -110,6 +111,8 @@ export interface JudgedCluster {
   storage?: StorageKind | undefined;
   selection?: Selection | undefined;
   off?: OffSetting[] | undefined;
+  /** Only set if the cluster has locations, and not for `none`. */
+  encryption?: 'on' | 'undecided' | undefined;
   /** See `Observations.existing`, from which `verdictOf` takes it. */
   existing?: string[] | undefined;
 }
@@ -421,26 +424,4 @@ function ageReason(
     text: `A backup was due at ${utcTimeText(due.missedSince)} (${due.schedule}).`,
     ...fixedBy(advise`${next} ${CHECK_RUNNER}`, 'backUp'),
   };
-}
-
-function copyReasons(
-  { backups }: BackupList<PolicyBackup>,
-  { name, policy }: JudgedCluster,
-  now: Date,
-): VerdictReason[] {
-  const inFolder = backups.filter((one) => one.copyOnly === undefined && isProtection(one));
-  const next = advise`Run ${commandPart('copy', name)}, and fix the problem it reports.`;
-  const damaged = locationsOf({ policy }).flatMap((to): VerdictReason[] => {
-    const backup = inFolder.find(({ damagedCopies }) => damagedCopies?.includes(to));
-    if (backup === undefined) return [];
-    const text = `The copy of ${backupName(backup)} at ${locationText(to)} is damaged.`;
-    return [{ code: 'copyDamaged', label: 'copy damaged', text, ...fixedBy(next, 'copy') }];
-  });
-  const missing = overdueCopies(policy?.copies, inFolder, now).map(({ text }): VerdictReason => ({
-    code: 'notCopied',
-    label: 'copy missing',
-    text,
-    ...fixedBy(next, 'copy'),
-  }));
-  return [...damaged, ...missing];
 }

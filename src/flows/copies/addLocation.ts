@@ -2,12 +2,13 @@ import { addCopyLocation } from '../../core/config/edit';
 import { type ClusterConfig, resolveConfigPath } from '../../core/config/parse';
 import { isRemote, locationsOf, parseCopyAddress } from '../../core/copies/copyAddress';
 import { isInside, samePath } from '../../core/util/paths';
-import type { CallOptions } from '../../servers/workers/caller';
+import type { CallOptions, Connection } from '../../servers/workers/caller';
 import type { ConfigWriter } from '../configWriter';
+import type { Dialog } from '../dialog';
 import { findLocation, type LocationPrompts } from './findLocation';
-import { type CopyingCaller, mayCopyTo } from './unencryptedCopies';
 
-export type LocationCaller = CopyingCaller & LocationPrompts & ConfigWriter;
+export type LocationCaller = { dialog: Dialog; machine: Connection } & LocationPrompts &
+  ConfigWriter;
 
 /** Asks for a location, tests it, and writes it into the configuration. Returns its address, or undefined if the user wants none. */
 export async function addLocation(
@@ -18,8 +19,6 @@ export async function addLocation(
   const found = await askTestedLocation(caller, config);
   if (found === undefined) return undefined;
   const { address, result } = found;
-  if (!(await mayCopyTo(caller, config, address, 'existingAndNew')))
-    return addLocation(caller, config);
   await caller.changeConfig(file, (text) => addCopyLocation(text, name, address));
   if (result.note !== undefined) caller.dialog.note(result.note, 'warning');
   return address;
@@ -27,7 +26,7 @@ export async function addLocation(
 
 /** Asks until copies can be written to a location, and changes no configuration. @param known is tried first */
 export function askTestedLocation(
-  caller: LocationPrompts & Pick<CopyingCaller, 'machine'>,
+  caller: LocationPrompts & Pick<LocationCaller, 'machine'>,
   { name, file, backupFolder }: ClusterConfig,
   known?: string,
 ) {

@@ -111,7 +111,9 @@ async function propose(
   const { dialog, given, timeZone } = caller;
   const { system } = connection;
   const encryptsByDefault =
-    system.format !== undefined && (given?.encrypt ?? offersEncryption(system));
+    system.format === undefined
+      ? undefined
+      : (given?.encrypt ?? (offersEncryption(system) || undefined));
   const entry = { connection, encryptsByDefault };
   const cluster = { name, file: firstFile(caller), system, entry, tested, seen: {} };
   if (dialog.canAsk) {

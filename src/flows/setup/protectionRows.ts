@@ -16,7 +16,6 @@ import { mayBecomeNightly, NIGHTLY } from '../../runtime/setup/nightlySchedule';
 import { scheduleText } from '../../sheets/scheduleRecord';
 import { counted, listText, truncatedListText } from '../../text/figures';
 import { askTestedLocation } from '../copies/addLocation';
-import { mayCopyTo } from '../copies/unencryptedCopies';
 import { askNewRecipient, knownRecipients, type NewRecipient } from './askAlerts';
 import { RECIPIENT_TYPES } from './askRecipient';
 import { readClusters, type SetupCaller } from './caller';
@@ -63,17 +62,14 @@ export async function withSharedSettings<P extends Proposal>(
   };
 }
 
-/** Tests a location that was only proposed, and asks before unencrypted backups leave the machine. */
+/** Tests a location that was only proposed. */
 export async function completeLocation<P extends Proposal>(caller: SetupCaller, proposal: P) {
   const { location } = proposal;
   if (location === undefined) return { proposal, isComplete: true };
   const tested = location.isTested
     ? proposal
     : await withTestedLocation(caller, proposal, location.address);
-  if (tested.location?.address !== location.address) return { proposal: tested, isComplete: false };
-  const config = await readProposed(caller, tested);
-  const isAllowed = await mayCopyTo(caller, config, location.address, 'existingAndNew');
-  return { proposal: tested, isComplete: isAllowed };
+  return { proposal: tested, isComplete: tested.location?.address === location.address };
 }
 
 function canCopy({ system }: Proposal, { policy }: ClusterConfig): boolean {
@@ -140,12 +136,16 @@ function copyRow<P extends Proposal>(
 ): SummaryRow<P> {
   const { location } = proposal;
   const locations = locationsOf(config).map(locationText);
+  const isRefused = config.isEncryptionUndecided === true && locationsOf(config).some(isRemote);
   return {
     label: 'Copy',
     icon: 'cloud',
     value: listText(locations) || 'none: if the backup folder is lost, so are the backups',
-    details: [location?.warning],
-    isLacking: locations.length === 0,
+    details: [
+      location?.warning,
+      isRefused && 'Nothing is copied until you encrypt the backups, or set "encryption": "none".',
+    ],
+    isLacking: locations.length === 0 || isRefused,
     async change() {
       if (location === undefined) return withTestedLocation(caller, proposal);
       const other = { icon: 'edit', label: 'Another location' };

@@ -20,12 +20,14 @@ import type { BackupFolderLocation } from './policyOperations';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { sameDiskNote } from '../../core/verdict/notes';
 import { isOnSameDisk } from '../storage/sameDisk';
+import type { CopyEncryption } from '../cluster/copyEncryption';
 
 interface CopyParams
   extends
     ActivityParams,
     BackupFolderLocation,
     Pick<CopyDependencies, 'targets' | 'policy' | 'skipsPruning' | 'onReport'> {
+  encryption: CopyEncryption;
   /** A policy started the operation. */
   scheduled?: boolean | undefined;
 }
@@ -62,19 +64,26 @@ export function createCopyOperations({ record }: Runtime) {
   return {
     /** Runs the core's `copyBackups`. Returns undefined if another process is already copying. */
     copyBackups: async (
-      { activityId, backupFolder, scheduled, ...parts }: CopyParams,
+      { activityId, backupFolder, scheduled, encryption, ...parts }: CopyParams,
       context: RunContext,
     ) => {
       // A location may have backups of any type.
       const { systemById } = await import('../../systems/registry');
+      const { encryptingWith } = await import('../cluster/encryptedFiles');
       return record(
         { kind: 'copy', id: activityId, cluster: parts.cluster, scheduled },
         context,
-        (c) =>
-          copyBackups(
+        (c) => {
+          const folder = openBackupFolder(backupFolderOptions(backupFolder, c.log));
+          return copyBackups(
             {
-              backupFolder: openBackupFolder(backupFolderOptions(backupFolder, c.log)),
+              backupFolder: folder,
               ...parts,
+              isEncryptionUndecided: encryption === 'undecided',
+              withEncrypted:
+                typeof encryption === 'string'
+                  ? undefined
+                  : encryptingWith(encryption, folder, parts.cluster),
               open: async (to) => {
                 assertNotBackupFolder(to, backupFolder);
                 const lock = parts.targets.find((target) => target.to === to)?.lock;
@@ -97,7 +106,8 @@ export function createCopyOperations({ record }: Runtime) {
               expectedAt: (to) => openExpectedCopies(backupFolder, parts.cluster, to),
             },
             c,
-          ),
+          );
+        },
         undefined,
         (reports) => reports?.find(({ error }) => error !== undefined)?.error,
       );

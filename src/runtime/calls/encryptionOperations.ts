@@ -1,11 +1,9 @@
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { encryptionAdvice } from '../../core/advice';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { listCopies } from '../../backupFolder/copies/listCopies';
 import { openFolderStore } from '../../backupFolder/copies/folderStore';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
-import { rm } from '../../host/fs/retryingFs';
 import type { CopyTarget } from '../../core/config/policy';
 import { locationText, writableLocations } from '../../core/copies/copyAddress';
 import { coreErrors } from '../../core/errors';
@@ -16,8 +14,6 @@ import type {
 } from '../../core/operations/encrypt/encryptionTypes';
 import { assertSafePassphrase, planEncryption } from '../../core/operations/encrypt/planEncryption';
 import type { RunContext } from '../../core/ports';
-import { tablesFormatInfo } from '../../databases/safety/formatInfo';
-import { catalog } from '../../systems/catalog';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import { loadEncryptor } from '../cluster/createClusterDependencies';
@@ -27,6 +23,7 @@ import { openCopyLocation } from '../storage/copyLocation';
 import { assertNotBackupFolder, dataAt } from './copyOperations';
 import { runWithLock } from '../../core/operations/optionalWrite';
 import type { BackupFolderLocation } from './policyOperations';
+import { encryptedEndingOf, withTemporaryFolder } from '../cluster/encryptedFiles';
 
 export interface EncryptionParams {
   cluster: ResolvedCluster;
@@ -106,11 +103,7 @@ async function dependenciesOf(
     backupFolder: openBackupFolder(backupFolderOptions(folder, log)),
     passwords: await passphraseChangeOf(resolved),
     allFiles: openFolderStore(folder),
-    endingOf: ({ system, format }) => {
-      const type = catalog.find(({ id }) => id === system.kind);
-      const ending = format === tablesFormatInfo.id ? tablesFormatInfo.ending : type?.ending;
-      return `${ending ?? '.snap'}.gpg`;
-    },
+    endingOf: encryptedEndingOf,
     open: async (to) => {
       assertNotBackupFolder(to, folder);
       await assertLocationResponds(to, cluster, signal);
@@ -120,13 +113,6 @@ async function dependenciesOf(
     dataAt,
     list: (store, { to: address, folders }, c) =>
       listCopies(store, { address, folders, signal: c.signal }),
-    async withTemporaryFolder(to, work) {
-      // The backup folder has room for a backup, and the system's temporary folder may not.
-      const hash = createHash('sha256').update(to).digest('hex').slice(0, 16);
-      const path = join(folder, cluster, `.reencrypting-${hash}`);
-      const remove = () => rm(path, { recursive: true, force: true });
-      await remove();
-      return work(openBackupFolder({ folder: path, clock })).finally(remove);
-    },
+    withTemporaryFolder: (to, work) => withTemporaryFolder(join(folder, cluster), to, clock, work),
   };
 }

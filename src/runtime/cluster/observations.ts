@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { readOtherCluster, readTakeover } from '../../backupFolder/clusterRecords';
-import { locationsOf } from '../../core/copies/copyAddress';
+import { hasPlainCopiesMark } from '../../backupFolder/copies/plainCopiesMark';
+import { locationsOf, writableLocations } from '../../core/copies/copyAddress';
+import { hasPlainCopyAt } from '../../core/copies/encryptedCopies';
 import { type LastStatus, readLastStatus, writeLastStatus } from '../../backupFolder/lastStatus';
 import { withFileTimeout } from '../../host/fs/smallFile';
 import { readRunners } from '../../backupFolder/runners';
@@ -35,7 +37,7 @@ export async function readObservations(
 ): Promise<Observations> {
   const folder = join(cluster.backupFolder, cluster.name);
   const backup = newestRestorable(backups, cluster, now);
-  const [runners, last, other, takeover, lowSpace, failedWork] = await Promise.all([
+  const [runners, last, other, takeover, lowSpace, failedWork, plainCopies] = await Promise.all([
     cluster.policy?.schedules && readRunners(folder, now).catch(() => undefined),
     backup && readLastStatus(folder),
     readOtherCluster(folder).then(
@@ -45,6 +47,7 @@ export async function readObservations(
     readTakeover(folder).catch(() => undefined),
     findLowSpace(cluster, backups),
     readFailedWork(cluster, backups, now),
+    findPlainCopies(cluster, backups),
   ]);
   const otherCluster = other && locationsOf(cluster).includes(other.location) ? other : undefined;
   const status = backup && last && Date.parse(last.at) >= backup.created ? last : undefined;
@@ -63,6 +66,7 @@ export async function readObservations(
     madeElsewhere,
     lowSpace,
     failedWork,
+    plainCopies,
     mayLackData: backup && isStored(backup) && backup.files[0].mayLackData ? backup.id : undefined,
     existing: status?.existing,
     runTimes: await runTimesIfJumped(cluster, folder, now),
@@ -83,6 +87,21 @@ async function readFailedWork(cluster: Cluster, backups: readonly Backup[], now:
   const memory = await store.read({ key: policyKey(cluster), name, file }).catch(() => undefined);
   const failed = memory && failedWorkIn(memory, policy, backups, now);
   return failed?.length ? failed : undefined;
+}
+
+/** The manifests know until the first copy run with encryption. That also finds the copies of pruned backups. */
+async function findPlainCopies(
+  { name, backupFolder, policy }: Cluster,
+  backups: readonly Backup[],
+) {
+  const found: string[] = [];
+  for (const { to } of writableLocations(policy?.copies)) {
+    const isRecorded = backups
+      .filter(isStored)
+      .some((backup) => filesInFolder(backup).some((file) => hasPlainCopyAt(to, file)));
+    if (isRecorded || (await hasPlainCopiesMark(backupFolder, name, to))) found.push(to);
+  }
+  return found.length > 0 ? found : undefined;
 }
 
 /** Asks the disk, because a backup that fails on a full disk may be unable to record that. */

@@ -66,7 +66,7 @@ export function policyStorageOf(
 
 /** Returns what `verdictOf` needs of a cluster. A schedule of exports says nothing about how recent a backup must be. */
 export function judgedCluster(
-  cluster: ListedCluster & Pick<ClusterConfig, 'connection' | 'off'>,
+  cluster: ListedCluster & Pick<ClusterConfig, 'connection' | 'off'> & EncryptedCluster,
   definition: SystemDefinition | undefined,
 ): JudgedCluster {
   const policy = schedulesExports(cluster, definition) ? undefined : cluster.policy;
@@ -76,7 +76,17 @@ export function judgedCluster(
     key: policyKey(cluster),
     policy,
     ...defined({ selection, off: cluster.off, storage: policyStorageOf(cluster, definition) }),
+    ...defined({ encryption: judgedEncryption(cluster) }),
   };
+}
+
+type EncryptedCluster = Pick<ClusterConfig, 'encryption' | 'isEncryptionUndecided' | 'policy'>;
+
+/** See `JudgedCluster.encryption`. */
+export function judgedEncryption(cluster: EncryptedCluster): JudgedCluster['encryption'] {
+  if (cluster.policy?.copies === undefined) return undefined;
+  if (cluster.encryption !== 'none') return 'on';
+  return cluster.isEncryptionUndecided && 'undecided';
 }
 
 /** Returns what a cluster's entry says about the contents of its backups, if its type has such fields. */

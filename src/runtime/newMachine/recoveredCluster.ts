@@ -75,12 +75,12 @@ export function keyEncryption(file: string, cluster: string, privateKeyFile: str
 export function withRecoveredCluster(
   before: string,
   { at, found: { name }, system, settings, ownLocation, off }: ProposedCluster,
-  { file, connection, backupFolder, encryption, isTest = false, rehearses }: RecoveryAnswers,
+  { file, connection, backupFolder, encryption: own, isTest = false, rehearses }: RecoveryAnswers,
   defaultBackupFolder: string,
 ): { text: string; config: ClusterConfig } {
   const answered = rehearses === undefined ? undefined : rehearsalsOff({ off })?.setting;
   const comments = off.filter((setting) => setting !== answered);
-  const addWith = (copies: unknown[]) => {
+  const addWith = (copies: unknown[], encryption: EncryptionConfig | undefined) => {
     const entry = {
       system: system.id,
       ...settings,
@@ -101,10 +101,13 @@ export function withRecoveredCluster(
       next: 'Correct the settings. Nothing was written.',
     });
   };
-  const alone = addWith([]);
+  const inheriting = addWith([], own);
+  // The user has seen that the backups at the location are not encrypted, and new ones follow them.
+  const encryption = inheriting.config.isEncryptionUndecided ? 'none' : own;
+  const alone = addWith([], encryption);
   if (isRemote(at) || !samePath(alone.config.backupFolder, at)) {
     const options = { ...ownLocation, ...(isTest && { readOnly: true }) };
-    return addWith([Object.keys(options).length === 0 ? at : { to: at, ...options }]);
+    return addWith([Object.keys(options).length === 0 ? at : { to: at, ...options }], encryption);
   }
   if (!isTest) return alone;
   throw configErrors.invalid({

@@ -19,6 +19,7 @@ import { openFolderOrCopies } from '../storage/openFolderOrCopies';
 import { recordCopyResult, recordLocalDamage } from './copyResults';
 import { dataNextTo } from '../storage/dataOfSource';
 import { recoverableLines } from '../../core/backups/lines';
+import { manifestAt } from '../../core/copies/encryptedCopies';
 
 export type ReadingContext = Pick<RunContext, 'signal' | 'clock' | 'log'>;
 
@@ -181,7 +182,8 @@ async function listCopiesAt(
     const request = { ...known, isNeeded: true };
     const { files, problems } = await listLocation(location, request, signal);
     const unreadable = new Set(problems.map(({ path }) => path));
-    const assumed = inFolder.flatMap(({ manifest: { verification: _, ...manifest } }) => {
+    const assumed = inFolder.flatMap((file) => {
+      const { verification: _, ...manifest } = manifestAt(location, file.manifest);
       const path = joinAddress(location, `${cluster}/${copyName(manifest)}`);
       return unreadable.has(path) ? { manifest, path, state: 'present' as const } : [];
     });

@@ -69,13 +69,18 @@ export async function recordInSourceFolder(
   verification: Verification,
   context: Context,
 ): Promise<void> {
-  const { vault, id, cluster, file } = copy.manifest;
+  const { vault, cluster, file } = copy.manifest;
   const isNews = verification.result === 'damaged' || changesResult(copy, verification);
   if (vault === undefined || !isNews) return;
   for (const folder of await foldersWithId(userFolders(process.env).state, vault)) {
     const backupFolder = openBackupFolder(backupFolderOptions(folder, context.log));
-    const original = await backupFolder.get(id).catch(() => undefined);
-    const record = original?.manifest.copies?.find(
+    const inFolder = await backupFolder.list(cluster).catch(() => []);
+    const original = inFolder.find(({ manifest: { id, copies = [] } }) =>
+      [id, ...copies.map(({ encrypted }) => encrypted?.id)].includes(copy.manifest.id),
+    );
+    if (original === undefined) continue;
+    const { id } = original.manifest;
+    const record = original.manifest.copies?.find(
       ({ at }) => joinAddress(at, `${cluster}/${file}`) === copy.path,
     );
     if (record === undefined) continue;
@@ -93,7 +98,8 @@ function withResult(
   { at, result, code = '', message = '' }: Verification,
 ) {
   return (_: string, before: Partial<CopyRecord> = {}): Partial<CopyRecord> => {
-    const made = defined({ verified: before.verified, pin: before.pin, locked: before.locked });
+    const { verified, pin, locked, encrypted } = before;
+    const made = defined({ verified, pin, locked, encrypted });
     if (result === 'ok') return { ...made, checked: at };
     return { ...made, damaged: { id: manifest.id, at, code, message } };
   };

@@ -10,6 +10,7 @@ import { openCopies } from '../../backupFolder/copies/openCopies';
 import { openKnownBackupFolders } from './knownBackupFolders';
 import { userFolders } from '../../host/environment/userFolders';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
+import { manifestAt } from '../../core/copies/encryptedCopies';
 
 /** Opens a location of copies, with this user's list of known backup folders. */
 export function openCopyLocation(to: string, lock?: LockSetting): Promise<CopyStore> {
@@ -40,10 +41,10 @@ export async function copyStatusAt(
       await store.list(cluster, signal);
       return 'missing';
     }
-    const { file } = backup.manifest;
+    const { file } = manifestAt(to, backup.manifest);
     const folders = copyFolders(cluster, [backup]);
     const listing = await listCopies(store, { address: to, folders, file, signal });
-    return copyStatusIn(listing)(backup.manifest);
+    return copyStatusIn(to, listing)(backup.manifest);
   } finally {
     store.close();
   }

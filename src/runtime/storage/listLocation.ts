@@ -18,6 +18,7 @@ import { withLinkedSignal } from '../../core/util/linkedSignal';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { shellWord } from '../../text/escape';
 import { openCopyLocation } from './copyLocation';
+import { manifestAt } from '../../core/copies/encryptedCopies';
 
 /** How long a location may take for each response, if the answer depends on it, and if it only adds to the answer. */
 const NEEDED_TIMEOUT_SECONDS = 10;
@@ -47,12 +48,12 @@ export async function listLocation(
   ];
   const known = knownManifests(address, inFolder);
   const asked = inFolder.map(({ manifest }) => manifest).filter(({ id }) => id === (only ?? id));
-  const file = only === undefined ? '' : (asked[0]?.file ?? '');
+  const file = only !== undefined && asked[0] ? manifestAt(address, asked[0]).file : '';
   const listing = await withImpatientStore(address, seconds, signal, (store, stop) =>
     listCopies(store, { address, folders, known, file, signal: stop }),
   );
   const { copies, unreadable } = listing;
-  const statusOf = copyStatusIn(listing);
+  const statusOf = copyStatusIn(address, listing);
   // Another cluster may now have a previous name of this one.
   const ids = new Set(inFolder.flatMap(idsOf));
   const isOwn = (name: string) => name.startsWith(`${cluster}/`);

@@ -18,6 +18,7 @@ import type { PolicyLocation } from '../calls/policyOperations';
 import { backupSourceOf } from '../cluster/clusterEntry';
 import { resolveCluster, type ResolvedCluster } from '../cluster/resolvedCluster';
 import {
+  judgedEncryption,
   policyStorageOf,
   schedulesExports,
   selectionOf,
@@ -31,6 +32,7 @@ import { createRunnerRecorder } from './runnerRecorder';
 import { secretsToFreeSpace } from '../storage/unusedData';
 import { deletableStorages } from '../../core/policy/prunedStorages';
 import type { PruneResult } from '../../core/operations/prune/prune';
+import { copyEncryptionOf } from '../cluster/copyEncryption';
 
 /** Reading the ID of a cluster's keys can take a snapshot. */
 const KEYS_INTERVAL_MS = 3_600_000;
@@ -121,7 +123,15 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
         const schedulesMake = config && scheduleResultOf(config);
         const selection = config && selectionOf(config, systemById(config.system));
         const storage = config && policyStorageOf(config, systemById(config.system));
-        const more = { unreachable, storage, schedulesMake, selection, file: config?.file };
+        const encryption = config && judgedEncryption(config);
+        const more = {
+          unreachable,
+          storage,
+          schedulesMake,
+          selection,
+          encryption,
+          file: config?.file,
+        };
         return { ...cluster, ...defined(more) };
       });
     },
@@ -235,12 +245,14 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     },
 
     async copy(cluster, to, signal, reportProgress, onReport) {
-      const { backupFolder, name, policy } = configOf(cluster);
+      const config = configOf(cluster);
+      const { backupFolder, name, policy } = config;
       listings.assertResponsive(backupFolder);
+      const encryption = await copyEncryptionOf(config, resolveWithSecrets);
       const targets = policy?.copies?.filter((copy) => copy.to === to) ?? [];
       const skipsPruning = cluster.problem !== undefined;
       const reports = await operations.copyBackups(
-        { backupFolder, cluster: name, targets, policy, skipsPruning, scheduled: true },
+        { backupFolder, cluster: name, targets, policy, encryption, skipsPruning, scheduled: true },
         context(signal, reportProgress),
       );
       const error = reports?.find((report) => report.error !== undefined)?.error;

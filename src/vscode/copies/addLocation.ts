@@ -1,10 +1,11 @@
 import * as vscode from 'vscode';
 import { backupsInFolder } from '../../runtime/cluster/clusterEntry';
 import type { ClusterConfig } from '../../core/config/parse';
-import { locationText } from '../../core/copies/copyAddress';
+import { isRemote, locationText } from '../../core/copies/copyAddress';
+import { undecidedEncryption } from '../../core/copies/encryptedCopies';
+import { coreErrors, toErrorInfo } from '../../core/errors';
 import * as journey from '../../flows/copies/addLocation';
 import { findLocation, type LocationPrompts } from '../../flows/copies/findLocation';
-import type { CopyingCaller } from '../../flows/copies/unencryptedCopies';
 import { commands } from '../../ids';
 import { changeConfigText, configFileOf } from '../configText';
 import { editorErrors } from '../editorErrors';
@@ -13,7 +14,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { dismiss, unlessDismissed } from '../ui/dismissal';
 import { setupUiFor } from '../ui/machineUi';
-import { fitDialog } from '../ui/messages/dialog';
+import { errorMessage } from '../ui/messages/errorMessage';
 import { notify } from '../ui/messages/notify';
 import { nextSetupStep } from '../ui/setupSteps';
 import { chooseCluster, type ClusterArgument } from '../commands/choose';
@@ -25,7 +26,6 @@ import type { CallOptions } from '../../servers/workers/caller';
 import { testWithKeys } from './bucketKeys';
 import { editorDialog, failureDialog } from '../ui/editorDialog';
 
-const ENCRYPT = 'Encrypt Backups…';
 const CHANGE = 'Change Settings';
 const TRY_AGAIN = 'Try Again';
 
@@ -40,6 +40,16 @@ export async function addLocation(services: Services, argument?: ClusterArgument
   const { name } = entry.config;
   const address = await askAndAddLocation(services, entry);
   const added = withCurrentEntry(services, { entry }) as { entry: ClusterEntry };
+  if (entry.config.isEncryptionUndecided && isRemote(address)) {
+    const refusal = coreErrors.encryptionUndecided(undecidedEncryption(name, address));
+    notify(
+      ui.warn,
+      errorMessage(toErrorInfo(refusal), `Decide whether to encrypt the backups of ${name}.`),
+      ['Encrypt Backups…', commands.encryptBackups, added],
+      ['Open Configuration', commands.openConfig, added],
+    );
+    return;
+  }
   const hasBackups = backupsInFolder(entry).length > 0;
   const step = nextSetupStep(added.entry);
   // With a step left, such as the encryption, the user decides what comes first.
@@ -67,7 +77,6 @@ async function askAndAddLocation(services: Services, entry: ClusterEntry): Promi
     dialog,
     machine,
     changeConfig: (_file, change) => changeConfigText(services, configFileOf(entry), change),
-    encryption: encryptionButton(services, entry),
   };
   return (await journey.addLocation(caller, config)) ?? dismiss();
 }
@@ -124,24 +133,6 @@ function locationPrompts(
       const dialog = failureDialog('The test of the location failed.', error);
       const answer = await services.ui.decide({ ...dialog, buttons: [CHANGE, TRY_AGAIN] });
       return answer === TRY_AGAIN;
-    },
-  };
-}
-
-function encryptionButton(
-  services: Services,
-  entry: ClusterEntry,
-): NonNullable<CopyingCaller['encryption']> {
-  const current = () => services.store.entries.find(({ key }) => key === entry.key) ?? entry;
-  return {
-    async confirmOrOffer({ prompt, mustRead = [], accept }) {
-      const dialog = fitDialog(prompt, mustRead);
-      const answer = await services.ui.decide({ ...dialog, buttons: [ENCRYPT, accept] });
-      return answer === accept || 'encrypt';
-    },
-    async run() {
-      await vscode.commands.executeCommand(commands.encryptBackups, { entry: current() });
-      return current().config;
     },
   };
 }

@@ -12,6 +12,8 @@ import { hasCopies } from '../commands/filters';
 import { notify } from '../ui/messages/notify';
 import { type Message, messageFrom } from '../ui/messages/message';
 import { errorMessage } from '../ui/messages/errorMessage';
+import { copyEncryptionOf } from '../../runtime/cluster/copyEncryption';
+import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
 
 /**
  * *Copy Backups Now*: copies missing backups to the configured locations. Failures are shown as they happen.
@@ -31,12 +33,16 @@ export async function copyBackupsNow(
   if (!isQuiet) warnOfReadOnlyLocations(services, entry);
   const { name, backupFolder, policy } = entry.config;
   const run: typeof runInBackground = isQuiet ? runInBackground : runOperation;
+  const { secrets } = services.machines.of(entry);
   const showActivity = ['Show Activity', `${views.activity}.focus`] as const;
   const reports = await run(services, entry, `Copy backups of ${name}`, 'copyBackups', {
     backupFolder,
     cluster: name,
     policy,
     targets: copyTargets(entry),
+    encryption: await copyEncryptionOf(entry.config, (config) =>
+      resolveCluster(config, entry.definition, secrets.stored, secrets.keyFile),
+    ),
     onReport: (report) => {
       const { to, error } = report;
       for (const text of defectTexts(report)) void services.ui.warn(messageFrom(text));

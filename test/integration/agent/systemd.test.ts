@@ -277,6 +277,7 @@ describe('The agent as a service of systemd', function () {
     await at.configure({
       prod: {
         system: 'consul',
+        encryption: 'none',
         copies: [`${disk}/copies`, 'rclone:far:'],
         policy: { schedules: [{ interval: '3s', count: 5 }], after: [{ command: renew }] },
       },

@@ -74,7 +74,12 @@ describe('A backup with a damaged file', function () {
     expectStored(operations.backup({ cluster, origin: { kind: 'manual' } }, context));
   const inCluster = () => ({ backupFolder: place.backupFolder, cluster: 'prod' });
   const copyTo = async (to: string) =>
-    (await operations.copyBackups({ ...inCluster(), targets: [{ to }] }, context))?.[0];
+    (
+      await operations.copyBackups(
+        { ...inCluster(), targets: [{ to }], encryption: 'none' },
+        context,
+      )
+    )?.[0];
   const copyAt = (location: string) => join(location, 'prod', basename(backup.path));
   const manifestOf = async (path: string) =>
     manifestSchema.parse(JSON.parse(await readFile(`${path}.manifest.json`, 'utf8')));

@@ -116,7 +116,7 @@ export async function inThePast<T>(
     const result = await run(past);
     if (copies.length === 0) return result;
     const reports = await operations.copyBackups(
-      { backupFolder, cluster: name, targets: copies.map((to) => ({ to })) },
+      { backupFolder, cluster: name, targets: copies.map((to) => ({ to })), encryption: 'none' },
       contextAt(Math.min(newest + MINUTE, Date.now())),
     );
     const error = reports?.find((report) => report.error)?.error;

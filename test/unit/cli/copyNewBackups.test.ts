@@ -36,7 +36,7 @@ const refused: Copy = () =>
 describe('copies of a new backup', () => {
   it('are made after the backup was reported, and each location is reported by itself', async () => {
     const { code, out, err } = await run(['create', 'prod'], world(refused));
-    assert.equal(code, 0);
+    assert.equal(code, 4);
     assert.match(out, /^Backed up "prod"/);
     assert.match(err, /"prod" was copied to \/mnt\/usb\./);
     assert.match(
@@ -79,7 +79,7 @@ describe('copies of a new backup', () => {
       ['create', '--all', '--json'],
       world(refused, ['prod', 'test']),
     );
-    assert.equal(code, 0, err);
+    assert.equal(code, 4, err);
     const { results } = JSON.parse(out) as { results: { cluster: string; backup?: object }[] };
     assert.deepEqual(
       results.map((result) => [result.cluster, 'backup' in result]),

@@ -1,17 +1,14 @@
 import type { Command } from 'commander';
-import type { ErrorInfo } from '../../../core/errors';
-import { locationText, writableLocations } from '../../../core/copies/copyAddress';
+import { type ErrorInfo, fromErrorInfo } from '../../../core/errors';
+import { locationText } from '../../../core/copies/copyAddress';
 import { noCopiesReason } from '../../../core/backups/hostedPolicy';
 import { locationRemarks } from '../../../core/operations/copy/copyText';
 import type { CopyReport } from '../../../core/operations/copy/copyTypes';
-import { mayCopyTo } from '../../../flows/copies/unencryptedCopies';
-import { cancel } from '../../../flows/dialog';
 import { counted, listText } from '../../../text/figures';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster, assertAllClustersValid } from '../../configuration';
-import { copyBusyText, type CopyJob, copyToLocations } from '../../copyToLocations';
+import { copyBusyText, copyToLocations } from '../../copyToLocations';
 import type { Cli, WithCli } from '../../cli';
-import { terminalCaller } from '../../init/terminalCaller';
 import { parseLocationOption } from '../../options/optionValues';
 
 interface Options {
@@ -47,7 +44,6 @@ export async function copy(cli: Cli, name: string | undefined, to?: string): Pro
       next: 'Add "copies" to the configuration, e.g. ["s3://BUCKET/PREFIX"], or use --to.',
     });
   }
-  for (const job of jobs) await warnOfUnencrypted(cli, job, { isConfigured: to === undefined });
   const reports = await copyToLocations(cli, jobs, ({ config }, location, report) => {
     if (report === undefined) cli.out.note(copyBusyText(config.name, location));
     else cli.out.text(copyReportText(config.name, report));
@@ -67,24 +63,16 @@ export async function copy(cli: Cli, name: string | undefined, to?: string): Pro
       one.error === undefined ? [] : `${cluster} to ${locationText(one.to)}`,
     ),
   );
+  const errors = reports.flat().flatMap(({ error }) => error ?? []);
+  const [first] = errors;
+  if (first && errors.every(({ code }) => code === 'core.encryptionUndecided'))
+    throw fromErrorInfo(first);
   if (failed.length > 0) {
     throw cliErrors.someFailed({
       message: `Copying was not completed: ${listText(failed)}.`,
     });
   }
   if (name === undefined) assertAllClustersValid(cli.out, configuration);
-}
-
-/** A configured location gets each backup anyway. So nobody is asked about it, and a regular job is not warned each time. */
-async function warnOfUnencrypted(
-  cli: Cli,
-  { config, targets }: CopyJob,
-  { isConfigured }: { isConfigured: boolean },
-): Promise<void> {
-  if (isConfigured && !cli.interactive) return;
-  const caller = terminalCaller(cli, config.file, cli.interactive && !isConfigured);
-  for (const { to } of writableLocations(targets))
-    if (!(await mayCopyTo(caller, config, to, 'existing'))) cancel();
 }
 
 /** Removes the details of errors, which are only for the log. */

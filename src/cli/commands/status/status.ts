@@ -365,14 +365,20 @@ interface BackupFacts {
 }
 
 /** Of the backup to restore from, unless the platform stores it. */
-function backupFacts({ config, verdict: { backup }, seenCopies = [] }: Status): BackupFacts {
+function backupFacts({
+  config,
+  verdict: { backup, reasons },
+  seenCopies = [],
+}: Status): BackupFacts {
   if (backup === undefined || !isStored(backup)) return {};
   const recorded = locationsOf(config).filter((at) => backup.copies?.includes(at));
   const locations = new Set([...recorded, ...[backup.intactCopy ?? []].flat()]);
   for (const { at, state } of seenCopies) if (state !== 'present') locations.delete(at);
   const copiesNotKnown = seenCopies.filter(({ state }) => state === 'notKnown').length;
   return {
-    isEncrypted: backup.files[0].manifest.encryption.kind !== 'none',
+    isEncrypted:
+      backup.files[0].manifest.encryption.kind !== 'none' &&
+      !reasons.some(({ code }) => code === 'plainCopies'),
     copies: locations.size,
     ...(copiesNotKnown > 0 && { copiesNotKnown }),
   };

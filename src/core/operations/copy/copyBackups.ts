@@ -1,6 +1,7 @@
 import type { CopyTarget } from '../../config/policy';
-import { writableLocations } from '../../copies/copyAddress';
-import { throwIfCancelled, toErrorInfo } from '../../errors';
+import { isRemote, writableLocations } from '../../copies/copyAddress';
+import { isPlain, undecidedEncryption } from '../../copies/encryptedCopies';
+import { coreErrors, throwIfCancelled, toErrorInfo } from '../../errors';
 import type { Progress, ProgressUpdate, RunContext } from '../../ports';
 import { updateLocation } from './updateLocation';
 import type { CopyReport, CopyDependencies } from './copyTypes';
@@ -40,6 +41,7 @@ async function copyToLocation(
 ): Promise<CopyReport> {
   const report: CopyReport = { to: target.to, copied: [], removed: [] };
   try {
+    await guardEncryption(deps, target.to);
     await withLockedLocation(deps, target.to, context, (location, locked) =>
       updateLocation(
         location,
@@ -59,6 +61,15 @@ async function copyToLocation(
     addFailure(report, error);
   }
   return report;
+}
+
+/** @throws `core.encryptionUndecided` */
+async function guardEncryption(
+  { backupFolder, cluster, isEncryptionUndecided }: CopyDependencies,
+  to: string,
+): Promise<void> {
+  if (isEncryptionUndecided && isRemote(to) && (await backupFolder.list(cluster)).some(isPlain))
+    throw coreErrors.encryptionUndecided(undecidedEncryption(cluster, to));
 }
 
 /** Combines the progress of several locations by adding up their bytes. */

@@ -1,4 +1,5 @@
 import { locationText } from '../../copies/copyAddress';
+import { manifestAt } from '../../copies/encryptedCopies';
 import { toErrorInfo } from '../../errors';
 import type { Manifest } from '../../model/model';
 import type { RunContext } from '../../ports';
@@ -31,7 +32,7 @@ export async function updatePin(
     )
       return;
     if ((recordOf(located, to)?.pin ?? false) === backup.pinned) return;
-    const manifest = withPin(await manifestOfCopy(backupFolder, source.manifest));
+    const manifest = withPin(await manifestOfCopy(backupFolder, manifestAt(to, source.manifest)));
     await writeCopyManifest(store, unreadable.name, manifest, signal);
   } catch (error) {
     const info = toErrorInfo(error);

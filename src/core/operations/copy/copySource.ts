@@ -1,9 +1,12 @@
+import { copyName } from '../../copies/copyNames';
+import { encryptedRecord, isPlain, manifestAt } from '../../copies/encryptedCopies';
 import { toErrorInfo } from '../../errors';
+import type { BackupFile } from '../../model/model';
 import type { RunContext, StoredCopy } from '../../ports';
 import { defined } from '../../util/defined';
 import { recordDamage } from '../verify/recordDamage';
 import { isDamageCode } from '../verifySource';
-import { putCopy } from './copyFiles';
+import { isRefusal, MANIFEST_SUFFIX, putCopy } from './copyFiles';
 import { recordCopy } from './copyRecords';
 import type { CopyReport, OpenLocation } from './copyTypes';
 import type { LocatedBackup } from './locationState';
@@ -16,7 +19,7 @@ export async function copyAndReport(
   context: RunContext,
 ): Promise<StoredCopy | undefined> {
   const copy = await copySource(location, located, context);
-  if (copy !== undefined) report.copied.push(copy.backup.manifest.id);
+  if (copy && located.source) report.copied.push(located.source.manifest.id);
   return copy;
 }
 
@@ -35,7 +38,11 @@ export async function copySource(
   const file = located.source && (await backupFolder.get(located.source.manifest.id));
   if (file === undefined) return undefined;
   const { id } = file.manifest;
-  const put = await putCopy(location, file, context).catch(async (error: unknown) => {
+  const send = (local: BackupFile) => putCopy(location, local, context);
+  const { withEncrypted } = location;
+  const sending =
+    withEncrypted && isPlain(file) ? withEncrypted(file, to, context, send) : send(file);
+  const put = await sending.catch(async (error: unknown) => {
     if ((await backupFolder.get(id)) === undefined) return undefined;
     const info = toErrorInfo(error);
     if (isDamageCode(info.code)) await recordDamage(backupFolder, file, info, context);
@@ -45,13 +52,33 @@ export async function copySource(
   const { copy, verified } = put;
   located.copies = [copy, ...located.copies.filter(({ name }) => name !== copy.name)];
   if (located.unreadable?.name === copy.name) located.unreadable = undefined;
-  await recordCopy(
-    backupFolder,
-    id,
-    to,
-    (made) => ({ made, ...defined({ verified, pin: file.manifest.pin || undefined }) }),
-    context,
-  );
+  const encrypted = encryptedRecord(file, copy.backup);
+  const record = defined({ verified, encrypted, pin: file.manifest.pin || undefined });
+  await recordCopy(backupFolder, id, to, (made) => ({ made, ...record }), context);
+  if (encrypted) await removeEarlierEncrypted(location, located, file, context);
   context.log.info(`${cluster}: copied ${file.manifest.file} to ${to}.`);
   return copy;
+}
+
+/** Each encryption gives another file, so the new copy has not overwritten the one that it replaces. */
+async function removeEarlierEncrypted(
+  { store, to }: OpenLocation,
+  located: LocatedBackup,
+  before: BackupFile,
+  { signal }: RunContext,
+): Promise<void> {
+  const earlier = manifestAt(to, before.manifest);
+  if (earlier === before.manifest) return;
+  const isEarlier = ({ name }: { name: string }) => name.endsWith(`/${copyName(earlier)}`);
+  const found = [located.copies, located.unreadable ?? []].flat().filter(isEarlier);
+  try {
+    for (const { name } of found) {
+      await store.remove(name, signal);
+      await store.remove(name + MANIFEST_SUFFIX, signal);
+    }
+    located.copies = located.copies.filter((copy) => !isEarlier(copy));
+  } catch (error) {
+    if (!isRefusal(toErrorInfo(error))) throw error;
+  }
+  if (located.unreadable && isEarlier(located.unreadable)) located.unreadable = undefined;
 }

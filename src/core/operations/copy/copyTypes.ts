@@ -109,6 +109,17 @@ export interface CopyDependencies {
   policy?: FolderRetention | undefined;
   /** The retention may be outdated, so no copy is deleted by it. */
   skipsPruning?: boolean;
+  /** Unencrypted backups then go to no bucket or remote. */
+  isEncryptionUndecided?: boolean;
+  /** Set if the cluster is encrypted. Runs work with an encrypted file of an unencrypted backup, and then deletes it. */
+  withEncrypted?:
+    | (<T>(
+        file: BackupFile,
+        to: string,
+        context: RunContext,
+        work: (encrypted: BackupFile) => Promise<T>,
+      ) => Promise<T>)
+    | undefined;
   open: (to: string) => Promise<CopyStore>;
   /** @param where `folders` are the cluster's folders at the location */
   list: (
@@ -132,7 +143,7 @@ export interface CopyDependencies {
 /** One cluster at one open location. */
 export interface OpenLocation extends Pick<
   CopyDependencies,
-  'backupFolder' | 'cluster' | 'list' | 'expectedAt' | 'isSameCluster'
+  'backupFolder' | 'cluster' | 'list' | 'expectedAt' | 'isSameCluster' | 'withEncrypted'
 > {
   to: string;
   store: CopyStore;

@@ -9,6 +9,7 @@ import {
 import { latestFile } from '../../backups/reencrypted';
 import { clusterOfCopy, knownRenames, previousNamesOf } from '../../backups/renamedClusters';
 import { copyFolders, copyName } from '../../copies/copyNames';
+import { manifestAt } from '../../copies/encryptedCopies';
 import { areOtherHosts } from '../../model/machineNames';
 import type { BackupFile, Manifest } from '../../model/model';
 import type { RunContext, StoredCopy } from '../../ports';
@@ -74,7 +75,8 @@ export async function readLocation(
   const previousNames = previousNamesOf(await knownRenames(backupFolder, cluster), cluster);
   const folders = [...new Set([...copyFolders(cluster, inFolder), ...previousNames])];
   const listing = await location.list(store, { to, folders }, context);
-  const originals = new Map(inFolder.map(({ manifest }) => [manifest.id, manifest]));
+  const expected = inFolder.flatMap(({ manifest }) => [manifest, manifestAt(to, manifest)]);
+  const originals = new Map(expected.map((manifest) => [manifest.id, manifest]));
   const listed = listing.copies.map(({ name, backup }) => ({
     name,
     backup: asCopyAt(to, comparedWith(originals.get(backup.manifest.id), backup), inFolder),
@@ -82,7 +84,7 @@ export async function readLocation(
   const files = listed.map(({ backup }) => backup);
   const isOfOtherMachine = await otherMachineTest(location, [...inFolder, ...files]);
   const own = await ownCopies(location, listed, { inFolder, renames, isOfOtherMachine });
-  const unreadable = matchToFiles(cluster, listing.unreadable, inFolder);
+  const unreadable = matchToFiles(location, listing.unreadable, inFolder);
   const unreadableById = new Map(unreadable.map((one) => [one.id, one]));
   const copyOf = new Map([...own].map((copy) => [copy.backup, copy]));
   const vanished = new Set((await backupFolder.vanished(cluster, inFolder)).map(({ id }) => id));
@@ -194,14 +196,20 @@ async function leftBehindCopies(
 
 /** Matches unreadable copies to the files of the backup folder by name and size. */
 function matchToFiles(
-  cluster: string,
+  { cluster, to }: OpenLocation,
   found: readonly UnreadableCopy[],
   inFolder: readonly BackupFile[],
 ): UnreadableCopy[] {
-  const manifests = new Map(inFolder.map(({ manifest }) => [copyName(manifest), manifest]));
+  const expected = new Map(
+    inFolder.flatMap(({ manifest }) =>
+      [manifest, manifestAt(to, manifest)].map(
+        (copy) => [copyName(copy), { id: manifest.id, bytes: copy.bytes }] as const,
+      ),
+    ),
+  );
   return found.flatMap((one) => {
-    const manifest = manifests.get(one.name.slice(one.name.lastIndexOf('/') + 1));
-    if (manifest !== undefined && manifest.bytes === one.bytes) return { ...one, id: manifest.id };
+    const file = expected.get(one.name.slice(one.name.lastIndexOf('/') + 1));
+    if (file !== undefined && file.bytes === one.bytes) return { ...one, id: file.id };
     return one.name.startsWith(`${cluster}/`) ? one : [];
   });
 }

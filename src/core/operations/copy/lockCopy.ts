@@ -63,11 +63,13 @@ async function unconfirmedCopy(
 ): Promise<(DataCopy & { made: string }) | undefined> {
   if (source === undefined) return undefined;
   const { id } = source.manifest;
-  const copy = copies.filter(isVisibleCopy).find(({ backup }) => backup.manifest.id === id);
-  const name = (copy ?? (unreadable?.id === id ? unreadable : undefined))?.name;
+  if (copies.length === 0 && unreadable === undefined) return undefined;
   // This run may have changed the record.
-  const current = name === undefined ? undefined : await backupFolder.get(id);
+  const current = await backupFolder.get(id);
   const record = current?.manifest.copies?.find(({ at }) => at === to);
+  const copyId = record?.encrypted?.id ?? id;
+  const copy = copies.filter(isVisibleCopy).find(({ backup }) => backup.manifest.id === copyId);
+  const name = (copy ?? (unreadable?.id === id ? unreadable : undefined))?.name;
   if (name === undefined || record === undefined || record.locked !== undefined) return undefined;
   return { name, backup: source, made: record.made };
 }

@@ -1,7 +1,8 @@
 import { newestRestorable, type Requirement } from '../../backups/restorable';
 import type { RunContext } from '../../ports';
+import { defined } from '../../util/defined';
 import { hasChecksum, isIntactCopy, isVisibleCopy } from './copyFiles';
-import { recordCopy } from './copyRecords';
+import { type CopyRecord, recordCopy } from './copyRecords';
 import type { CopyReport, OpenLocation } from './copyTypes';
 import { hasIntactCopy, type LocatedBackup } from './locationState';
 import { deletableBackups, removeExpired } from './removeExpired';
@@ -67,7 +68,8 @@ async function markIfDamaged(
     };
     copy.backup.manifest = { ...manifest, verification: { ...found, by: '', result: 'damaged' } };
     const damaged = { ...found, id: manifest.id };
-    if (source)
-      await recordCopy(backupFolder, source.manifest.id, to, () => ({ damaged }), context);
+    const update = (_: string, before?: CopyRecord) =>
+      defined({ damaged, encrypted: before?.encrypted });
+    if (source) await recordCopy(backupFolder, source.manifest.id, to, update, context);
   }
 }

@@ -6,6 +6,7 @@ import {
   mayBeReencryptionOf,
   withPreviousIds,
 } from '../../backups/reencrypted';
+import { isPlain } from '../../copies/encryptedCopies';
 import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { BackupFile } from '../../model/model';
 import type { RunContext, StoredCopy } from '../../ports';
@@ -23,8 +24,8 @@ import type { CopyReport, OpenLocation } from './copyTypes';
 import type { LocatedBackup } from './locationState';
 
 /**
- * Replaces a backup's copies from before it was re-encrypted. They are deleted only after the new copy was verified in
- * this run.
+ * Replaces a backup's copies from before it was re-encrypted, or from before its cluster was encrypted. They are deleted
+ * only after the new copy was verified in this run.
  */
 export async function replaceOutdated(
   location: OpenLocation,
@@ -32,18 +33,10 @@ export async function replaceOutdated(
   report: CopyReport,
   context: RunContext,
 ): Promise<void> {
-  const { source, copies } = located;
-  const latest = source ?? latestFile(copies.filter(isIntactCopy).map(({ backup }) => backup));
-  if (latest === undefined || !isVerifiedFile(latest) || located.unreadable !== undefined) return;
-  // Hidden versions are deleted when the backup expires.
-  const outdated = copies.filter(
-    ({ backup }) => !backup.hidden && isOutdated(backup, latest, located),
-  );
-  if (outdated.length === 0) return;
+  const { outdated = [], earlier } = findOutdated(location, located) ?? {};
+  if (outdated.length === 0 || located.unreadable !== undefined) return;
   const { store } = location;
   const { signal } = context;
-  const isLatest = ({ backup }: StoredCopy) => backup.manifest.id === latest.manifest.id;
-  const earlier = copies.filter(isVisibleCopy).find(isLatest);
   const copyAgain = () => copyAndReport(location, located, report, context);
   let copy = earlier ?? (await copyAgain());
   const idsOfOutdated = (isLeft: boolean) =>
@@ -66,6 +59,25 @@ export async function replaceOutdated(
   } finally {
     for (const id of idsOfOutdated(false)) (report.replaced ??= []).push(id);
   }
+}
+
+/** @returns also the copy that replaces them, if an earlier run has made it */
+function findOutdated({ withEncrypted }: OpenLocation, located: LocatedBackup) {
+  const { source, copies } = located;
+  const visible = copies.filter(isVisibleCopy);
+  if (withEncrypted && source && isPlain(source)) {
+    return {
+      outdated: copies.filter(({ backup }) => isPlain(backup)),
+      earlier: visible.find(({ backup }) => !isPlain(backup)),
+    };
+  }
+  const latest = source ?? latestFile(copies.filter(isIntactCopy).map(({ backup }) => backup));
+  if (latest === undefined || !isVerifiedFile(latest)) return undefined;
+  return {
+    // Hidden versions are deleted when the backup expires.
+    outdated: copies.filter(({ backup }) => !backup.hidden && isOutdated(backup, latest, located)),
+    earlier: visible.find(({ backup }) => backup.manifest.id === latest.manifest.id),
+  };
 }
 
 /**

@@ -1,6 +1,8 @@
 import type { LockSetting } from '../../model/copyLock';
 import { copyName } from '../../copies/copyNames';
+import { encryptedRecord, isPlain, manifestAt } from '../../copies/encryptedCopies';
 import { hasCode } from '../../errors';
+import type { BackupFile } from '../../model/model';
 import type { RunContext } from '../../ports';
 import { readTrustedTime } from '../prune/runTimes';
 import { copyConfiguration } from './copyConfiguration';
@@ -18,6 +20,7 @@ import { extendDefaultLocks, lockCopy } from './lockCopy';
 import { findLostCopies } from './lostCopies';
 import { makeRoom } from './makeRoom';
 import { moveRenamed } from './moveRenamed';
+import { recordPlainCopies } from './plainCopies';
 import { deletableBackups, removeExpired } from './removeExpired';
 import { replaceOutdated } from './replaceOutdated';
 import { forEachItem } from './runSteps';
@@ -125,11 +128,13 @@ export async function updateLocation(
       .filter((one) => kept.has(one) && !one.isInherited && canMove(one))
       .flatMap(({ copies }) => copies);
     await forEach([staying], (copies) => moveRenamed(location, copies, allUnreadable, context));
+    if (location.withEncrypted) await recordPlainCopies(location, state, context);
     if (state.hasData && !isReadDenied) await location.data?.removeUnneeded();
   } finally {
     report.stored = inFolder.filter((one) => isStored(one) || hasIntactCopy(one)).length;
     const left = unreadable.filter(({ id = '' }) => !report.copied.includes(id));
-    if (isReadDenied) report.readDenied = { onlyCopies: countOnlyCopies(left, backups) };
+    if (isReadDenied)
+      report.readDenied = { onlyCopies: countOnlyCopies(location.to, left, backups) };
     else if (left.length > 0) report.unreadable = left;
     const found: CopyDefect[] = Array.from(defects, ([one, cause]) => ({
       id: one.backup.id,
@@ -148,12 +153,12 @@ export async function updateLocation(
 
 /** Counts the copies whose backups are no longer in the backup folder. */
 function countOnlyCopies(
+  to: string,
   copies: readonly UnreadableCopy[],
   backups: readonly LocatedBackup[],
 ): number {
-  const names = new Set(
-    backups.flatMap(({ backup }) => backup.files.map(({ manifest }) => copyName(manifest))),
-  );
+  const manifests = backups.flatMap(({ backup }) => backup.files.map(({ manifest }) => manifest));
+  const names = new Set(manifests.flatMap((own) => [own, manifestAt(to, own)].map(copyName)));
   return copies.filter(
     ({ name, bytes }) => bytes !== undefined && !names.has(name.slice(name.lastIndexOf('/') + 1)),
   ).length;
@@ -203,8 +208,16 @@ async function updateRecord(
   }
   const error = hasIntactCopy(located) || isReadDenied ? undefined : located.unreadable?.error;
   const pin = (hasPin ? source.manifest.pin : before?.pin) === true;
+  const intact = located.copies.filter(isIntactCopy).map(({ backup: copy }) => copy);
+  const isEncrypted = (copy: BackupFile) => !isPlain(copy);
+  const recorded = intact.find(({ manifest }) => manifest.id === before?.encrypted?.id);
+  const encrypted =
+    intact.length === 0
+      ? before?.encrypted
+      : encryptedRecord(source, recorded ?? intact.find(isEncrypted));
   const isRight =
     before !== undefined &&
+    before.encrypted?.id === encrypted?.id &&
     !before.damaged &&
     before.unreadable?.code === error?.code &&
     (before.pin ?? false) === pin;
@@ -214,10 +227,11 @@ async function updateRecord(
     source.manifest.id,
     to,
     (now, known) => {
-      const { unreadable: _, damaged: __, pin: ___, ...rest } = known ?? {};
+      const { unreadable: _, damaged: __, pin: ___, encrypted: ____, ...rest } = known ?? {};
       return {
         ...rest,
         ...(pin && { pin }),
+        ...(encrypted && { encrypted }),
         ...(error && { unreadable: { at: now, code: error.code, message: error.message } }),
       };
     },

@@ -1,6 +1,8 @@
 import { coreErrors, throwIfCancelled } from '../../errors';
 import type { RunContext } from '../../ports';
 import { copyConfiguration } from '../copy/copyConfiguration';
+import { isShared } from '../copy/locationState';
+import { recordPlainCopies } from '../copy/plainCopies';
 import { withLockedLocation } from '../copy/lockedLocation';
 import { cleanUpKilledBackup } from '../interruptedRuns';
 import { runWithLock } from '../optionalWrite';
@@ -63,7 +65,8 @@ export async function applyEncryption(
         replaceAtLocation(deps, location, one, tester, c),
       );
       await removePreviousPasswords(deps, location, survey, result, locked);
-      await copyConfiguration(location, { isDue: true, isShared: survey.isShared }, locked);
+      await copyConfiguration(location, { isDue: true, isShared: isShared(survey.state) }, locked);
+      await recordPlainCopies(location, survey.state, locked);
       const replacedIds = [...survey.replacedIds, ...survey.backups.flatMap(({ ids }) => ids)];
       result.left.push(...(await keptVersions(location, replacedIds, locked.signal)));
     }),

@@ -2,12 +2,13 @@ import { basename, dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { backupsOf, isUsableFile } from '../../backups/backup';
 import { copyName } from '../../copies/copyNames';
+import { ENCRYPTED_ENDING } from '../../copies/encryptedCopies';
 import { fromErrorInfo } from '../../errors';
 import type { BackupFile } from '../../model/model';
 import type { CopyStore, RunContext } from '../../ports';
 import { MANIFEST_SUFFIX, readCopy } from '../copy/copyFiles';
 import type { OpenLocation } from '../copy/copyTypes';
-import { isShared, type LocatedBackup, readLocation } from '../copy/locationState';
+import { type LocatedBackup, type LocationState, readLocation } from '../copy/locationState';
 import type { EncryptionTester, Outdated } from './encryptionTester';
 import type { EncryptionDependencies, LeftFile, OutdatedFile } from './encryptionTypes';
 import { encryptErrors, leftFile } from './leftFiles';
@@ -101,7 +102,7 @@ export async function surveyLocation(
   location: OpenLocation,
   tester: EncryptionTester,
   context: RunContext,
-): Promise<Survey<SurveyedCopies> & { replacedIds: string[]; isShared: boolean }> {
+): Promise<Survey<SurveyedCopies> & { replacedIds: string[]; state: LocationState }> {
   const { store, cluster, to: at } = location;
   const { signal } = context;
   const state = await readLocation(location, context);
@@ -149,7 +150,7 @@ export async function surveyLocation(
     repositories: repositoriesOf(files),
     left,
     replacedIds,
-    isShared: isShared(state),
+    state,
   };
 }
 
@@ -169,7 +170,7 @@ export async function keptVersions(
   return ((await store.keptVersions?.(cluster, signal)) ?? []).flatMap((name) => {
     const file = name.slice(cluster.length + 1);
     if (file.endsWith(MANIFEST_SUFFIX) || OWN_FILE.test(name)) return [];
-    if (!/\.(gpg|pgp|asc)$/.test(file)) return leftFile({ file, at, encryption: 'none' }, error);
+    if (!ENCRYPTED_ENDING.test(file)) return leftFile({ file, at, encryption: 'none' }, error);
     const isReplaced = file.split(/[-.]/).some((part) => idEnds.has(part));
     return isReplaced ? leftFile({ file, at, encryption: 'old' }, error) : [];
   });

@@ -1,6 +1,7 @@
 import { asCopyAt, backupsOf, filesInFolder, isUsableFile } from '../../backups/backup';
 import { copyFileText } from './copyCheckText';
 import { copyName } from '../../copies/copyNames';
+import { manifestAt } from '../../copies/encryptedCopies';
 import type { BackupFile } from '../../model/model';
 import type { BackupFolderProblem, StoredCopy } from '../../ports';
 import type { CopyChecks, KnownCopy } from '../../schedule/copyVerificationDue';
@@ -34,8 +35,10 @@ export function matchCopies(
     const own = filesInFolder(backup);
     const atLocation = backup.files.filter(({ location }) => location !== undefined);
     for (const copy of atLocation) {
-      const original = own.find(({ manifest }) => manifest.id === copy.manifest.id);
-      const { bytes, sha256 } = (original ?? copy).manifest;
+      const expectedOf = ({ manifest }: BackupFile) =>
+        manifest.id === copy.manifest.id ? manifest : manifestAt(to, manifest);
+      const original = own.find((file) => expectedOf(file).id === copy.manifest.id);
+      const { bytes, sha256 } = original ? expectedOf(original) : copy.manifest;
       copies.set(copy.path, {
         file: { ...copy, manifest: { ...copy.manifest, bytes, sha256 } },
         inFolder: original ?? own[0],
@@ -43,8 +46,8 @@ export function matchCopies(
       });
     }
     const recorded = own.find((file) => recordOf(file, to) !== undefined);
-    if (recorded && atLocation.length === 0 && !unreadable.has(copyName(recorded.manifest)))
-      missing.push(recorded);
+    if (recorded === undefined || atLocation.length > 0) continue;
+    if (!unreadable.has(copyName(manifestAt(to, recorded.manifest)))) missing.push(recorded);
   }
   return { copies, missing };
 }

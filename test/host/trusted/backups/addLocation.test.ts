@@ -30,6 +30,11 @@ describe('Add Location for Copies… @repeatable', function () {
     await vscode.commands.executeCommand(command);
     return ui;
   };
+  const configureProd = async (fields: object = {}) => {
+    const address = `http://127.0.0.1:${await freePort()}`;
+    const prod = { system: 'consul', address, backupFolder: './vault', ...fields };
+    await configure(services, { clusters: { prod } });
+  };
 
   before(async () => {
     services = await activatedServices();
@@ -45,11 +50,7 @@ describe('Add Location for Copies… @repeatable', function () {
     // The next process gets these variables.
     await services.machines.local.dispose();
   });
-  beforeEach(async () => {
-    const address = `http://127.0.0.1:${await freePort()}`;
-    const prod = { system: 'consul', address, backupFolder: './vault' };
-    await configure(services, { clusters: { prod } });
-  });
+  beforeEach(() => configureProd());
   after(async () => {
     services.ui = editorUi;
     await unconfigure(services);
@@ -93,24 +94,24 @@ describe('Add Location for Copies… @repeatable', function () {
     assert.deepEqual(locationsOf(entry().config), []);
   });
 
-  it('saves a bucket with its profile after a correction, and warns once', async () => {
+  it('saves a bucket with its profile after a correction, and says that encryption is not decided', async () => {
     const settings = [s3.address, 'us-east-1', '', 'team'];
     const ui = await run({
       picks: ['prod', 'S3 Bucket'],
       inputs: ['nothing', ...settings, 'backups/consul', ...settings],
-      decisions: ['Change Settings', 'Copy Unencrypted'],
+      decisions: ['Change Settings'],
     });
     assert.deepEqual(locationsOf(entry().config), [
       `s3://backups/consul?endpoint=${s3.address}&region=us-east-1&profile=team`,
     ]);
-    assert.equal(ui.dialogs.filter((text) => text.includes('not encrypted')).length, 1);
+    assert.match(ui.told.join(), /Decide whether to encrypt.* \[Encrypt Backups…\] \[Open Conf/);
   });
 
   it('takes the keys of a bucket, and keeps them out of the configuration', async () => {
+    await configureProd({ encryption: 'none' });
     const ui = await run({
       picks: ['prod', 'S3 Bucket'],
       inputs: ['backups/typed', s3.address, 'us-east-1', 'TYPED', 'typed-secret'],
-      decisions: ['Copy Unencrypted'],
     });
     const at = `s3://backups/typed?endpoint=${s3.address}&region=us-east-1`;
     assert.deepEqual(locationsOf(entry().config), [at]);
@@ -130,11 +131,8 @@ describe('Add Location for Copies… @repeatable', function () {
     ]);
   });
 
-  it('saves a remote only after the warning was accepted, and leaves no file there', async () => {
-    const answers = { picks: ['prod', 'rclone Remote'], inputs: [at('nas')] };
-    await run({ ...answers, decisions: [undefined] });
-    assert.deepEqual(locationsOf(entry().config), []);
-    await run({ ...answers, decisions: ['Copy Unencrypted'] });
+  it('saves a remote, and leaves no file there', async () => {
+    await run({ picks: ['prod', 'rclone Remote'], inputs: [at('nas')] });
     assert.deepEqual(locationsOf(entry().config), [`rclone:nas:${at('nas')}`]);
     assert.deepEqual(await readdir(at('nas')), []);
   });

@@ -151,7 +151,11 @@ describe('Setting up nightly backups @repeatable', () => {
     const bucket = 's3://later?endpoint=http://127.0.0.1:1';
     const keys = { accessKeyId: 'ID', secretAccessKey: 'later key' };
     await services.machines.local.secrets.buckets.store(bucketIdOf(bucket) ?? '', keys);
-    await configure(services, { copies: [bucket], clusters: { nightly: cluster() } });
+    await configure(services, {
+      encryption: 'none',
+      copies: [bucket],
+      clusters: { nightly: cluster() },
+    });
     const isReported = () =>
       services.store.entries
         .flatMap((entry) => services.policyStatus.of(entry).lines)

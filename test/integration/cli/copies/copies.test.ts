@@ -159,21 +159,20 @@ describe('Copies on the command line', function () {
     });
   });
 
-  it('warn a script of unencrypted backups for a bucket in --to, and are made', async () => {
+  it('are made unencrypted for a bucket in --to, if the configuration says so', async () => {
     const at = await place('plain', { encryption: 'none' });
     await create(at);
     const to = `s3://${s3.bucket}/plain?endpoint=${s3.endpoint}`;
     const { code, out, err } = await at.run(['manage', 'copy', 'prod', '--to', to]);
     assert.equal(code, 0, err);
-    assert.match(err, /not encrypted\. Anyone who can read s3:\/\/backups\/plain can read/);
     assert.match(out, /1 backup copied/);
   });
 
-  it('never make a backup fail, and are made later by "copy"', async () => {
+  it('make a backup end with 4 if they fail, and are made later by "copy"', async () => {
     const at = await place('four', { copies: [bucket] });
     const wrong = { AWS_ACCESS_KEY_ID: 'another' };
     const made = await at.run(['create', 'prod', '--quiet'], wrong);
-    assert.equal(made.code, 0);
+    assert.equal(made.code, 4);
     assert.match(
       made.err,
       /was not copied to s3:\/\/backups\/ours\. .*To try again, run "cluster-backup manage copy prod"/,
@@ -294,7 +293,7 @@ describe('Copies on the command line', function () {
     const { backups } = listed.parse(await one.json(['list', '--at', there]));
     assert.deepEqual(backups.map(({ manifest }) => manifest.id).sort(), newest.sort());
     const itself = await place('itself', { copies: ['./vault'] });
-    await create(itself);
+    assert.equal((await itself.run(['create', 'prod'])).code, 4);
     assert.match((await itself.run(['copy'])).out, /is the backup folder itself/);
   });
 

@@ -58,7 +58,8 @@ describe('The page "Protect backups from ransomware"', function () {
     const at = new CliWorkspace(join(folder.path, name), keysEnvironment(keys));
     const configure = (lock?: unknown) => {
       const copies = [{ to: locked.address, lock }];
-      return at.configure({ [cluster]: { system: 'consul', address: '127.0.0.1:1', copies } });
+      const entry = { system: 'consul', address: '127.0.0.1:1', encryption: 'none', copies };
+      return at.configure({ [cluster]: entry });
     };
     await configure();
     const backupFolder = openBackupFolder({ folder: at.backupFolder, clock });

@@ -94,7 +94,7 @@ describe('Re-encrypting on the command line', function () {
     try {
       const disk = join(at.folder, 'disk');
       const copies = [disk, `s3://${s3.bucket}/crash?endpoint=${proxy.address}`];
-      await configure({ copies });
+      await configure({ copies, encryption: 'none' });
       await mkdir(disk);
       const older = await create();
       const newer = await create();
@@ -196,7 +196,7 @@ describe('Re-encrypting on the command line', function () {
         `s3://backups/refusing?endpoint=${s3.endpoint}&profile=adding`,
         `s3://backups/left?endpoint=${silent.address}`,
       ];
-      await configure({ copies });
+      await configure({ copies, encryption: 'none' });
       const intact = await create();
       await configure({});
       const damaged = await create();

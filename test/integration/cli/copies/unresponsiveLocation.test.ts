@@ -35,7 +35,9 @@ describe('A copy location that never responds', function () {
     const at = new CliWorkspace(folder.path, AWS);
     const { port } = server.address() as AddressInfo;
     const copies = [`s3://box?endpoint=http://127.0.0.1:${port}`, './elsewhere'];
-    await at.configure({ prod: { system: 'consul', address: consul.address, copies } });
+    await at.configure({
+      prod: { system: 'consul', address: consul.address, encryption: 'none', copies },
+    });
     const { child, result } = at.start(['create', 'prod']);
     const events: string[] = [];
     server.on('connection', () => events.push('location asked'));

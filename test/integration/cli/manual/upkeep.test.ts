@@ -166,6 +166,7 @@ describe('The commands of the manual that show no output, with two Consuls', () 
   });
 
   it('copy through SFTP', async () => {
+    await configureBoth({ encryption: 'none' });
     await backUp();
     const nas = join(reader.folder, 'nas');
     await mkdir(nas);
@@ -174,7 +175,7 @@ describe('The commands of the manual that show no output, with two Consuls', () 
       '~/.ssh/id_ed25519': ssh.key,
       '/srv/backups': nas,
     });
-    await reader.type(copy, [[/Copy them unencrypted.*: /, 'yes']]);
+    await reader.type(copy);
     const [{ file } = assert.fail()] = await manifests();
     assert.ok((await readdir(join(nas, 'prod'))).includes(file));
   });

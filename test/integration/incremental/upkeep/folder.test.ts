@@ -43,7 +43,10 @@ describe('the upkeep of a repository in the backup folder', function () {
   async function copyTo(name: string) {
     const to = join(site.fixture.folder, name);
     await mkdir(to);
-    await two.operations.copyBackups({ ...two.target, targets: [{ to }] }, two.context);
+    await two.operations.copyBackups(
+      { ...two.target, targets: [{ to }], encryption: 'none' },
+      two.context,
+    );
   }
 
   before(async () => {

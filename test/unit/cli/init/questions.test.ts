@@ -107,11 +107,6 @@ describe('The questions of init', () => {
     assert.deepEqual(await entry(), { policy: { retries: 1 }, copies: [BUCKET] });
   });
 
-  it('send no unencrypted backups to a bucket after only Enter', async () => {
-    await offerLocation(typing([BUCKET, '', '']).cli, cluster({ file }));
-    assert.deepEqual(await entry(), { policy: { retries: 1 } });
-  });
-
   it('say nothing about a passphrase whose variable is set', () => {
     const { cli, shown } = typing([], { env: { [`${VARIABLE}_FILE`]: '/secret' } });
     noteSecrets(cli, cluster({ encryption }), consul);

@@ -16,7 +16,11 @@ const LACKING = made(1, { folders: [LIBRARY, MEDIA, { ...MEDIA, node: 'b' }, SCA
 function verdictWith(folders: object | undefined, ...files: BackupFile[]) {
   const config = { name: 'prod', system: 'swarm', backupFolder: '/b', connection: { folders } };
   const list = { backups: backupsOf(files), vanished: [], unknown: [] };
-  return verdictOf(list, judgedCluster(config, systemById(config.system)), NOW);
+  return verdictOf(
+    list,
+    judgedCluster({ ...config, encryption: 'none' }, systemById(config.system)),
+    NOW,
+  );
 }
 
 describe('The verdict of a cluster with mounted folders', () => {

@@ -109,12 +109,13 @@ describe('The summary of a set-up', () => {
       assert.deepEqual(told, [true, true, false]);
     });
 
-    it('asks before unencrypted backups go to its bucket', async () => {
-      const answers = ['Encryption', 'None', ACCEPT, false, 'Copy', 'None', ACCEPT];
-      const setup = mockSetup({ ...CONSUL, files, answers });
+    it('shows its bucket again after the user declines encryption, and saves that decision', async () => {
+      const setup = mockSetup({ ...CONSUL, files, answers: ['Encryption', 'None', ACCEPT] });
       await setup.run();
-      assert.ok(setup.shown.includes('Copy them unencrypted?'));
-      assert.equal(setup.clusters()['consul']?.['copies'], undefined);
+      const { Encryption = '', Copy = '' } = setup.summaries.at(-1) ?? {};
+      assert.match(`${Encryption} ${Copy}`, /^none: anyone .* s3:/);
+      const { encryption, copies } = setup.clusters()['consul'] ?? {};
+      assert.deepEqual([encryption, copies], ['none', [BUCKET]]);
     });
 
     it('proposes neither for another file, which can’t read their secrets', async () => {

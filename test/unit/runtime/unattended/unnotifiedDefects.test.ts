@@ -32,7 +32,7 @@ describe('the defects that a run by hand leaves for the agent', () => {
     const cluster = { backupFolder, cluster: 'prod' };
     const copy = (scheduled: boolean) =>
       operations.copyBackups(
-        { ...cluster, targets: [{ to }], policy: {}, scheduled },
+        { ...cluster, targets: [{ to }], policy: {}, encryption: 'none', scheduled },
         coreContext(),
       );
     const lose = () => rm(join(to, 'prod'), { recursive: true });
