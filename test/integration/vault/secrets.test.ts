@@ -52,7 +52,7 @@ describe('restoring single secrets of Vault', function () {
 
   it('brings back what is missing, replaces only what is chosen, and shows no value', async () => {
     await vault.request('POST', '/v1/team/old/a%20b', {
-      body: Buffer.from('{"n":12345678901234567891}'),
+      body: Buffer.from('{"n":12345678901234567891,"v":1.10}'),
     });
     for (const name of ['shop/db', 'kept', 'replaced'])
       await post(`kv/data/${name}`, { data: { password: 'hidden-old' } });
@@ -87,10 +87,15 @@ describe('restoring single secrets of Vault', function () {
     assert.match(await read('kv/data/rotated'), /hidden-first.*"version":3/);
     assert.match(
       out + err,
-      /not restored: max_versions=2, cas_required=true, delete_version_after=100h/,
+      /gets the settings of the backup: max_versions=2, cas_required=true, delete_version_after=100h/,
     );
+    assert.match(
+      await read('kv/metadata/shop/db'),
+      /"cas_required":true.*"delete_version_after":"100h0m0s".*"max_versions":2/,
+    );
+    assert.match(await read('kv/metadata/replaced'), /"cas_required":true/);
     assert.doesNotMatch(out + err, /hidden-/);
-    assert.match(await read('team/old/a%20b'), /"n":12345678901234567891/);
+    assert.match(await read('team/old/a%20b'), /"n":12345678901234567891,"v":1\.10/);
     assert.match(await read('kv/data/shop/db'), /hidden-old.*"owner":"shop"/);
     assert.match(await read('kv/data/kept'), /hidden-new/);
     assert.match(await read('kv/data/replaced'), /hidden-old.*"custom_metadata":null.*"version":3/);

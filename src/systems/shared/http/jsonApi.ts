@@ -1,7 +1,8 @@
 import { setMaxListeners } from 'node:events';
 import type * as z from 'zod';
 import type { ErrorFactory } from '../../../core/errors';
-import { parseExact, stringifyExact } from '../exactJson';
+import { stringifyExact } from '../exactJson';
+import { parseVerbatim } from './verbatimJson';
 import {
   HttpClient,
   type HttpReply,
@@ -54,7 +55,7 @@ export interface ApiRequest {
   signal: AbortSignal;
   /** Sends the request without logging in. */
   open?: boolean;
-  /** Integers that don't fit a number are bigints, in the body and the response. */
+  /** Numbers keep all their digits, in the body and the response: see `parseVerbatim`. */
   exact?: boolean;
 }
 
@@ -188,7 +189,7 @@ export class JsonApi {
       });
     let value: unknown;
     try {
-      value = exact ? parseExact(text) : JSON.parse(text);
+      value = exact ? parseVerbatim(text) : JSON.parse(text);
     } catch (cause) {
       throw notApi(isHtml(text) ? 'a page of HTML' : 'something that is not JSON', cause);
     }

@@ -136,6 +136,10 @@ export class KvMount {
     return this.#post(this.apiPath('metadata', name), { custom_metadata: customMetadata });
   }
 
+  writeSettings(name: string, settings: KvSecret['settings']): Promise<void> {
+    return this.#post(this.apiPath('metadata', name), settings);
+  }
+
   undelete(name: string, version: number): Promise<void> {
     return this.#post(this.apiPath('undelete', name), { versions: [version] });
   }

@@ -1,5 +1,11 @@
 import type { PlanLine } from '../../../core/model/plan';
-import { applicableLines, blocker, blockerOf, warning } from '../../../core/model/planLines';
+import {
+  applicableLines,
+  blocker,
+  blockerOf,
+  unlessAccepted,
+  warning,
+} from '../../../core/model/planLines';
 import { throwIfCancelled } from '../../../core/errors';
 import type { RunContext, WholeRestorePlan, WholeRestoreRequest } from '../../../core/ports';
 import { compareVersions } from '../../shared/raft/versions';
@@ -64,7 +70,7 @@ async function planLines(
     ...keyLines(source, seal, isForced),
     isForced && canForce(source, seal) && givenKeysLine(source, givenKeyCount),
     ...(await checkedNeedLines(cluster, request, context)),
-    versionLine(source.version, seal.version),
+    versionLine(source.version, seal.version, request.choices.accept),
     // Until there is a new leader, standbys contact the one that the snapshot names, which reports them as removed.
     working.length + others.length > 1 &&
       originOf(source, seal) !== 'same' &&
@@ -98,11 +104,17 @@ async function permissionLine(
   );
 }
 
-export function versionLine(source: string | undefined, target: string | undefined) {
+export function versionLine(
+  source: string | undefined,
+  target: string | undefined,
+  accept?: readonly string[],
+) {
   if (!source || !target || compareVersions(source, target) <= 0) return undefined;
-  return warning(
+  const line = blocker(
     'hashicorpVault.version',
     `The backup is from version ${source}, and the cluster has the older version ${target}`,
     'Some mounts may fail after the restore. Upgrade the servers first.',
+    { acceptable: true },
   );
+  return unlessAccepted(line, accept);
 }

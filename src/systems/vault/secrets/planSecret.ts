@@ -41,6 +41,12 @@ export function differingParts({ mount, live, saved }: SecretStep): ('data' | 'm
   return (['data', 'metadata'] as const).filter((part) => differs[part]);
 }
 
+/** A secret that has no version yet gets the backup's settings. For any other, they could delete versions. */
+export function getsSettings({ mount, live, saved }: SecretStep): boolean {
+  const differ = saved.settings !== undefined && !isDeepStrictEqual(live.settings, saved.settings);
+  return mount.isVersioned && live.version === 0 && differ;
+}
+
 /** @param keys make the change's version useless for guessing the value: a plan is printed */
 export async function planSecret(
   step: SecretStep,
@@ -91,13 +97,18 @@ function effectOf(step: SecretStep): string {
     .join('. ');
 }
 
-/** Settings are not written, because they can delete versions, including the restored one. */
-function settingsNote({ live: { settings: now }, saved }: SecretStep): string | undefined {
+function settingsNote(step: SecretStep): string | undefined {
+  const {
+    live: { settings: now },
+    saved,
+  } = step;
   const differing = Object.entries(saved.settings ?? {})
     .filter(([name, value]) => now !== undefined && now[name] !== value)
     .map(([name, value]) => `${name}=${String(value)}`);
   if (differing.length === 0) return undefined;
-  return `These settings in the backup are not restored: ${differing.join(', ')}`;
+  return getsSettings(step)
+    ? `It gets the settings of the backup: ${differing.join(', ')}`
+    : `It keeps its present settings. The backup has ${differing.join(', ')}`;
 }
 
 /** Names only, never values. */
@@ -119,7 +130,9 @@ async function missingPermission(
 ): Promise<string | undefined> {
   const { name, mount, live } = step;
   const isNew = live.data === undefined && live.version === 0;
-  for (const part of differingParts(step)) {
+  const parts = new Set(differingParts(step));
+  if (getsSettings(step)) parts.add('metadata');
+  for (const part of parts) {
     const path = mount.apiPath(part, name);
     const needed = part === 'data' && isNew ? 'create' : 'update';
     const granted = await readCapabilities(mount.client, path, signal);

@@ -16,7 +16,13 @@ import { askSnapshotKeys } from '../rehearsal/keys';
 import { checkServerHost } from '../rehearsal/server';
 import { usesAutoUnseal, vaultFactsOf } from '../snapshot/facts';
 import { KvMount } from '../api/kv';
-import { differingParts, impossibleChange, planSecret, type SecretStep } from './planSecret';
+import {
+  differingParts,
+  getsSettings,
+  impossibleChange,
+  planSecret,
+  type SecretStep,
+} from './planSecret';
 import { readSavedSecrets, splitVersion } from './savedSecrets';
 
 const AUTO_UNSEAL = blocker(
@@ -140,6 +146,7 @@ async function writeSecret(step: SecretStep): Promise<string | undefined> {
   const parts = differingParts(step);
   if (parts.includes('data')) await mount.write(name, saved.data, live.version);
   if (parts.includes('metadata')) await mount.writeMetadata(name, saved.customMetadata);
+  if (getsSettings(step)) await mount.writeSettings(name, saved.settings);
   const differs = differingParts({ ...step, live: await mount.read(name) }).length > 0;
   return differs ? 'it was written, but differs from the backup now' : undefined;
 }

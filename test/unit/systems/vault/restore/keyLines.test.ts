@@ -96,7 +96,8 @@ describe('The keys in the plan of a Vault restore', () => {
   });
 
   it('warns of an older target only', () => {
-    assert.equal(versionLine('2.0.1', '1.21.4')?.severity, 'warning');
+    assert.equal(versionLine('2.0.1', '1.21.4')?.severity, 'blocker');
+    assert.equal(versionLine('2.0.1', '1.21.4', ['hashicorpVault.version'])?.severity, 'warning');
     assert.equal(versionLine('1.21.4', '2.0.1'), undefined);
   });
 });
