@@ -3,6 +3,7 @@ export const nomadPlanCodes = {
     consul: 'A restore also needs the Consul that jobs register services in.',
     csiVolumes: 'A restore also needs the CSI plugins and their storage.',
     externalKeys: 'A restore also needs the keyring provider.',
+    finishedJobs: 'Batch jobs that have finished since the backup would run again.',
     health: 'The cluster is degraded, or has no leader.',
     hostVolumes: 'A restore also needs the host volumes of the clients.',
     jobsReadAgain: 'Jobs are purged without check-and-set.',

@@ -63,8 +63,8 @@ describe('Nomad: restoring a whole snapshot', function () {
     const at = await siteOf(relay, { timeouts: { ...PATIENT, clients: 0.001 } });
     const plan = await at.plan(backup);
     assert.match(lineOf(plan, 'nomad.laterClients').detail ?? '', /returns.*silent/);
-    await at.carryOut(backup, plan);
-    assert.match(at.log.all.join('\n'), /did not register again .*: silent\. Restart/);
+    const error = await expectError(at.carryOut(backup, plan), 'core.checkAfterRestore');
+    assert.match(`${error.message} ${error.next}`, /did not register again .*: silent\. .*Restart/);
     for (const text of [lineOf(plan, 'nomad.workloads').detail, at.log.all.join('\n')])
       assert.match(text ?? '', /Restart the Nomad agent on each client/);
   });
@@ -79,6 +79,41 @@ describe('Nomad: restoring a whole snapshot', function () {
       lineOf(await site.plan(before), 'nomad.jobsRunAgain').detail ?? '',
       /backup: default\/web\. Batch.*: default\/import\. Periodic.*: default\/nightly\./,
     );
+  });
+
+  it('refuses to run a batch job again that has finished since the backup', async () => {
+    const before = await site.backUp();
+    const jobs = [{ ID: 'import', Namespace: 'default', Stop: false, Status: 'dead' }];
+    const at = await siteOf(
+      await relayTo(
+        nomad,
+        ({ url }, to) =>
+          url?.startsWith('/v1/jobs') &&
+          to.writeHead(200, { 'x-nomad-index': 1e6 }).end(JSON.stringify(jobs)),
+      ),
+    );
+    assert.equal(lineOf(await at.plan(before), 'nomad.finishedJobs').severity, 'blocker');
+    assert.ok((await at.plan(before, { accept: ['nomad.finishedJobs'] })).possible);
+  });
+
+  it('ends with 4 for jobs with sticky volumes, and refuses to create one unasked', async () => {
+    const Volumes = { data: { Name: 'data', Type: 'host', Source: 'data', Sticky: true } };
+    const Tasks = [{ Name: 'db', Driver: 'exec', Config: { command: 'true' } }];
+    await addJob(nomad, 'db', { TaskGroups: [{ Name: 'db', Volumes, Tasks }] });
+    const { manifest } = await site.backUp();
+    const whole = await site.cli.run(['restore', manifest.id, '--yes']);
+    assert.equal(whole.code, 4, whole.err);
+    assert.match(whole.err, /sticky\s+volumes:\s+default\/db/);
+    await purgeJob(nomad, 'db');
+    const single = await site.cli.run([
+      'restore',
+      manifest.id,
+      '--only',
+      'job/default/db',
+      '--yes',
+    ]);
+    assert.equal(single.code, 3, single.err);
+    assert.match(single.out + single.err, /--accept nomad\.stickyVolumes/);
   });
 
   it('fails if the restored settings stop the scheduler, and leaves no variable behind', async () => {
@@ -103,6 +138,7 @@ describe('Nomad: restoring a whole snapshot', function () {
       const own = await at.backUp();
       assert.match(String(own.manifest.needs?.[0]?.title), /"aead\.other"/);
       assert.equal(lineOf(await at.plan(own), 'nomad.externalKeys').severity, 'info');
+      assert.equal(lineOf(await at.plan(backup), 'nomad.noAcls').severity, 'blocker');
       assert.equal(lineOf(await site.plan(own), 'nomad.externalKeys').severity, 'blocker');
       assert.match(
         lineOf(await at.plan(backup), 'nomad.externalKeys').detail ?? '',

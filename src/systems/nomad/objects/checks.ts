@@ -1,7 +1,13 @@
 // The checks before single objects are written. A restore and an undo both use them.
 import { hasCode, toErrorInfo } from '../../../core/errors';
 import type { PlanLine } from '../../../core/model/plan';
-import { applicableLines, info, warning } from '../../../core/model/planLines';
+import {
+  applicableLines,
+  blocker,
+  info,
+  unlessAccepted,
+  warning,
+} from '../../../core/model/planLines';
 import type { SnapshotReport } from '../../../core/ports';
 import { ifDenied } from '../api/client';
 import { objectPath } from '../contents/paths';
@@ -61,7 +67,10 @@ export class ObjectChecks {
   ): Promise<PlanLine[]> {
     const status = await readStatus(this.access.client, this.access.signal);
     const otherCluster = backups.flatMap((backup) => otherClusterLines(backup, status));
-    return [...otherCluster.slice(0, 1), ...writeLines(writes)];
+    return [
+      ...otherCluster.slice(0, 1),
+      ...writeLines(writes).map((line) => unlessAccepted(line, this.accepted)),
+    ];
   }
 
   async #missingNamespace({ namespace }: NomadObject): Promise<string | undefined> {
@@ -101,7 +110,9 @@ function writeLines(writes: readonly PlannedWrite[]): PlanLine[] {
     ...writes.map(
       ({ path, lacksClaims = false }) =>
         lacksClaims &&
-        warning(STICKY_CLAIMS.code, `${path} may start without its data`, CLAIMS_OF_NEW_JOB),
+        blocker(STICKY_CLAIMS.code, `${path} may start without its data`, CLAIMS_OF_NEW_JOB, {
+          acceptable: true,
+        }),
     ),
     has('policy', 'namespace') &&
       info('nomad.readAgain', 'ACL policies and namespaces have no check-and-set', readAgain),

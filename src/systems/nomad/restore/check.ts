@@ -1,4 +1,4 @@
-import { hasCode, messageOf, throwIfCancelled } from '../../../core/errors';
+import { coreErrors, hasCode, messageOf, throwIfCancelled } from '../../../core/errors';
 import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
 import { fixedPauses, retry, sleepUnlessCancelled } from '../../../core/util/retry';
 import { truncatedListText } from '../../../text/figures';
@@ -11,6 +11,7 @@ import { nomadFactsOf } from '../snapshot/facts';
 import { RESTART_CLIENTS } from './manualSteps';
 import type { BeforeRestore } from './plan';
 import { checkJobPlan, checkKeys, checkScheduling } from './probes';
+import { VOLUMES_GONE } from './volumeLine';
 
 const PAUSE_MS = 1000;
 /** The leader restarts its work after a restore, and may lose its role. */
@@ -29,11 +30,14 @@ export async function checkRestored(
 ): Promise<RestoreCheck[]> {
   const { signal, log } = context;
   const facts = nomadFactsOf(content);
-  for (const { title, detail = '' } of reminders) log.warn(`${title}. ${detail}`);
+  const undone: { problem: string; next: string }[] = [];
+  for (const { code, title, detail = '' } of reminders) {
+    if (code === VOLUMES_GONE) undone.push({ problem: `${title}.`, next: detail });
+    else log.warn(`${title}. ${detail}`);
+  }
   if (facts.stickyJobs.length > 0) {
-    log.warn(
-      `These jobs have lost the claims of their sticky volumes: ${truncatedListText(facts.stickyJobs)}. ${STICKY_CLAIMS.detail}`,
-    );
+    const problem = `These jobs have lost the claims of their sticky volumes: ${truncatedListText(facts.stickyJobs)}.`;
+    undone.push({ problem, next: STICKY_CLAIMS.detail });
   }
   if (facts.nodes.length + laterClients.length > 0) {
     log.warn(
@@ -44,9 +48,19 @@ export async function checkRestored(
     const checks = await compareCounts(client, content, context);
     checks.push(...(await checkKeys(client, facts, signal)));
     await checkJobPlan(client, context);
-    await awaitClients(client, laterClients, context);
+    const absent = await awaitClients(client, laterClients, context);
+    if (absent.length > 0) {
+      const problem = `These clients did not register again within ${client.target.timeouts.clients} s: ${truncatedListText(absent)}.`;
+      undone.push({ problem, next: 'Restart the Nomad agent on each of them.' });
+    }
     await checkScheduling(client, signal);
-    return checks;
+    // Counts that differ are the worse problem, which the caller reports.
+    const differs = checks.some(({ expected, found = expected }) => found !== expected);
+    if (undone.length === 0 || differs) return checks;
+    throw coreErrors.checkAfterRestore({
+      message: `The snapshot was restored, but work is left. ${undone.map(({ problem }) => problem).join(' ')}`,
+      next: `Do not repeat the restore. ${undone.map(({ next }) => next).join(' ')}`,
+    });
   } catch (cause) {
     throwIfCancelled(signal);
     if (hasCode(cause, /^(core\.checkAfterRestore|nomad\.restoreUnchecked)$/)) throw cause;
@@ -93,26 +107,20 @@ export async function compareCounts(
   });
 }
 
-/** A client that the servers have lost does not always register again (hashicorp/nomad#20024). */
+/** Returns the names of the clients that do not register again, which can happen (hashicorp/nomad#20024). */
 async function awaitClients(
   client: NomadClient,
   clients: readonly ClientNode[],
-  { signal, progress, log }: RunContext,
-): Promise<void> {
-  if (clients.length === 0) return;
+  { signal, progress }: RunContext,
+): Promise<string[]> {
+  if (clients.length === 0) return [];
   const seconds = client.target.timeouts.clients;
   const deadline = performance.now() + seconds * 1000;
   progress({ phase: 'Waiting for clients to register again' });
   for (;;) {
     const ready = new Set((await readReadyClients(client, signal)).map(({ ID }) => ID));
     const absent = clients.filter(({ ID }) => !ready.has(ID)).map(({ Name }) => Name);
-    if (absent.length === 0) return;
-    if (performance.now() >= deadline) {
-      log.warn(
-        `These clients did not register again within ${seconds} s: ${truncatedListText(absent)}. Restart the Nomad agent on each of them.`,
-      );
-      return;
-    }
+    if (absent.length === 0 || performance.now() >= deadline) return absent;
     await sleepUnlessCancelled(PAUSE_MS, signal);
   }
 }

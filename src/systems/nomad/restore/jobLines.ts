@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { PlanLine } from '../../../core/model/plan';
-import { applicableLines, warning } from '../../../core/model/planLines';
+import { applicableLines, blocker, warning } from '../../../core/model/planLines';
 import { needTitle } from '../../../core/model/restoreNeeds';
 import { truncatedListText } from '../../../text/figures';
 import type { NomadClient } from '../api/client';
@@ -9,7 +9,12 @@ import { STICKY_CLAIMS } from '../needs';
 import type { NomadFacts } from '../snapshot/facts';
 
 const MAX_NAMES = 20;
-const jobSchema = z.object({ ID: z.string(), Namespace: z.string(), Stop: z.boolean() });
+const jobSchema = z.object({
+  ID: z.string(),
+  Namespace: z.string(),
+  Stop: z.boolean(),
+  Status: z.string().default(''),
+});
 
 /** Names the jobs that a restore starts or puts at risk. They start as soon as a client is ready. */
 export async function jobLines(
@@ -20,6 +25,13 @@ export async function jobLines(
   const { items } = await readList(client, '/v1/jobs', jobSchema, signal);
   const active = new Set(items.flatMap((job) => (job.Stop ? [] : `${job.Namespace}/${job.ID}`)));
   const revived = [...serviceJobs, ...periodicJobs].filter((name) => !active.has(name));
+  const finished = new Set(
+    items.flatMap((job) =>
+      job.Status === 'dead' && !job.Stop ? `${job.Namespace}/${job.ID}` : [],
+    ),
+  );
+  // The launches of a periodic job are meant to be repeated.
+  const repeated = batchJobs.filter((name) => finished.has(name) && !/\/periodic-\d+$/.test(name));
   const named = (label: string, names: string[]) =>
     names.length === 0 ? [] : [`${label}: ${truncatedListText(names, MAX_NAMES)}.`];
   const again = [
@@ -31,6 +43,13 @@ export async function jobLines(
     ),
   ];
   return applicableLines(
+    repeated.length > 0 &&
+      blocker(
+        'nomad.finishedJobs',
+        'Batch jobs that have finished since the backup would run again',
+        `${truncatedListText(repeated, MAX_NAMES)}. Restore another backup or single objects. Or stop the Nomad agents of the clients, accept this, and stop these jobs before you start the agents.`,
+        { acceptable: true },
+      ),
     again.length > 0 &&
       warning(
         'nomad.jobsRunAgain',

@@ -9,6 +9,7 @@ import {
 } from '../../../core/model/planLines';
 import type { SnapshotReport, WholeRestorePlan, WholeRestoreRequest } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
+import { isFromOtherServers } from '../../shared/raft/otherServers';
 import { compareVersions } from '../../shared/raft/versions';
 import type { NomadClient } from '../api/client';
 import { hasAllPermissions, readToken, type TokenInUse } from '../api/token';
@@ -73,7 +74,7 @@ export async function planWholeRestore(
         "The backup is intact, but this plan can't show all that the restore changes",
         content.notUnderstood,
       ),
-    tokenLine(content, token),
+    tokenLine(content, token, isFromOtherServers(content, target.serverIds)),
     ...keyLines(facts, await keysOnDisk(client, version, signal)),
     ...(await keyringLines(
       client,
@@ -108,14 +109,14 @@ export async function planWholeRestore(
 
 /** Nomad's API does not show the cluster's ID, so the servers are compared. */
 export function otherClusterLines(
-  { servers = [] }: SnapshotReport,
-  { status: { site }, serverIds }: NomadStatus,
+  content: SnapshotReport,
+  target: NomadStatus,
   region?: string,
 ): PlanLine[] {
-  const isOther =
-    servers.length > 0 && serverIds.length > 0 && !servers.some(({ id }) => serverIds.includes(id));
+  const { servers = [] } = content;
+  const { site } = target.status;
   return applicableLines(
-    isOther &&
+    isFromOtherServers(content, target.serverIds) &&
       warning(
         'nomad.otherServers',
         'The backup is from another cluster, or from this one before it was rebuilt',
@@ -133,18 +134,20 @@ export function otherClusterLines(
   );
 }
 
-function tokenLine(content: SnapshotReport, { kind, accessor = '' }: TokenInUse): PlanLine | false {
+function tokenLine(
+  content: SnapshotReport,
+  { kind, accessor = '' }: TokenInUse,
+  isOtherCluster: boolean,
+): PlanLine | false {
   const { tokenAccessors } = nomadFactsOf(content);
   if (kind === 'noAcls') {
     const detail = 'Everyone who reaches the cluster can read the restored variables.';
-    return (
-      tokenAccessors.length > 0 &&
-      warning(
-        'nomad.noAcls',
-        'The backup has ACL tokens, but the cluster runs without ACLs',
-        detail,
-      )
-    );
+    const title = 'The backup has ACL tokens, but the cluster runs without ACLs';
+    if (tokenAccessors.length === 0) return false;
+    // A cluster whose ACLs were turned off keeps its tokens, and its own data is open already.
+    return isOtherCluster
+      ? blocker('nomad.noAcls', title, `${detail} Enable ACLs first.`, { acceptable: true })
+      : warning('nomad.noAcls', title, detail);
   }
   if (tokenAccessors.length === 0 && content.notUnderstood === undefined) {
     const detail =

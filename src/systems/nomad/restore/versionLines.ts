@@ -1,5 +1,5 @@
 import type { PlanLine } from '../../../core/model/plan';
-import { blocker, info, warning } from '../../../core/model/planLines';
+import { blocker, info } from '../../../core/model/planLines';
 import type { SnapshotReport } from '../../../core/ports';
 import { compareReleases, compareVersions } from '../../shared/raft/versions';
 import { nomadFactsOf } from '../snapshot/facts';
@@ -61,10 +61,11 @@ export function versionLines(
   if (reason) return [doubt(`Nomad ${target} may not be able to read the backup`, reason)];
   return [
     isOlder
-      ? warning(
+      ? blocker(
           'nomad.version',
           `The backup is from Nomad ${madeBy}, but the cluster runs ${target}`,
-          'Settings that the older version does not support are lost.',
+          'Settings that the older version does not support are lost. Upgrade the servers first.',
+          { acceptable: true },
         )
       : info('nomad.version', `Nomad ${target} can read every record type of the backup`),
   ];

@@ -5,7 +5,7 @@ describe('whether a Nomad cluster can read a snapshot', () => {
   for (const [type, target, madeBy, expected] of [
     ['WrappedRootKeys', '1.8.4', undefined, 'blocker nomad.tooOld'],
     ['WrappedRootKeys', '1.10.0', undefined, 'info nomad.version'],
-    ['WrappedRootKeys', '1.9.0', '1.11.3', 'warning nomad.version'],
+    ['WrappedRootKeys', '1.9.0', '1.11.3', 'blocker nomad.version'],
     ['JobSubmission', '1.6.5', undefined, 'blocker nomad.tooOld'],
     ['JobSubmission', '1.6.6', undefined, 'info nomad.version'],
     ['JobSubmission', '1.7.2', '1.7.7', 'blocker nomad.tooOld'],
