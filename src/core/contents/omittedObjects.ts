@@ -41,3 +41,12 @@ export function withOmitted(differences: Difference[], gaps: Manifest['gaps']): 
   });
   return [...omitted, ...differences.filter(({ path }) => !paths.includes(path))];
 }
+
+/** Leaves out the objects that the plan keeps, which only seem to be deleted. */
+export function withoutKept(
+  differences: Difference[] | undefined,
+  lines: readonly PlanLine[],
+): Difference[] | undefined {
+  const kept = new Set(lines.flatMap(({ keeps = [] }) => keeps));
+  return differences?.filter(({ path }) => !kept.has(path));
+}

@@ -47,6 +47,8 @@ export interface PlanLine {
    * becomes the `problem` of the program's result.
    */
   breaks?: string;
+  /** The paths of objects that a whole restore keeps, although the backup lacks them. */
+  keeps?: string[];
   /** Shell lines for the user to run. */
   commands?: string[];
   /** Shell lines that check the result, when all `commands` have run and the cluster has started again. */

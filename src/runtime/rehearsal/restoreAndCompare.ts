@@ -98,7 +98,7 @@ async function planAcceptingAll(
   context: RunContext,
 ) {
   const payloads: Record<string, string> = {};
-  const accept = new Set<string>();
+  const accept = new Set(initialChoices.accept);
   const first = { safetyBackup: false, choices: initialChoices };
   let plan = await planRestore(stored, deps, first, context);
   for (let rounds = 0; (plan.changes !== undefined || !plan.possible) && rounds < 3; rounds++) {
@@ -128,8 +128,9 @@ async function planAcceptingAll(
     );
   }
   // If the restore fails, this may be why.
-  for (const { acceptable, title } of plan.changes === undefined ? plan.items : []) {
-    if (acceptable === true) context.log.warn(`${title}. The rehearsal tries it anyway.`);
+  for (const { acceptable, code, title } of plan.changes === undefined ? plan.items : []) {
+    if (acceptable === true && !initialChoices.accept?.includes(code))
+      context.log.warn(`${title}. The rehearsal tries it anyway.`);
   }
   return { plan, payloads };
 }

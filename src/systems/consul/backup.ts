@@ -3,12 +3,20 @@ import { coreErrors, hasCode, rewordError } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
 import { fixedPauses, retry } from '../../core/util/retry';
 import { unloadableGaps } from './snapshot/loadRules';
-import { remarkText, snapshotRemarks } from './snapshot/report';
+import { RaftChecker } from './snapshot/checker';
+import { listFact, remarkText, snapshotRemarks } from './snapshot/report';
 import type { HttpReply } from '../shared/http/client';
 import { dataAgeOf, type DataAge } from './dataAge';
 import { consulErrors } from './errors';
-import { type ListedLoginMethods, listLoginMethods, loginMethodGaps } from './loginMethods';
+import {
+  type ListedLoginMethods,
+  loginMethodGaps,
+  mayBeLeftOut,
+  readLoginMethods,
+  withLoginMethods,
+} from './loginMethods';
 import { isSameCluster, originOf } from './origin';
+import type { LoginMethod } from './api/apiSchemas';
 import type { ConsulClient } from './api/client';
 import { timeTransfer, withExplainedError } from './api/transferLimit';
 import { readSettledStatus, readStatus, type ConsulStatus } from './status';
@@ -19,6 +27,7 @@ interface SnapshotResponse {
   status: ConsulStatus;
   reply: HttpReply;
   loginMethods: ListedLoginMethods;
+  leftOut: LoginMethod[];
 }
 
 /** How long the other servers take to notice that the leader is gone. */
@@ -47,7 +56,7 @@ export async function startBackup(
   const storedIndex = previous?.snapshot?.index ?? 0;
   const sendRequest = stale ? requestFromAnyServer : requestFromLeader;
   const explain = timeTransfer(context);
-  const { status, reply, loginMethods } = await sendRequest(client, context).catch(
+  const { status, reply, loginMethods, leftOut } = await sendRequest(client, context).catch(
     (error: unknown) => {
       throw explain(error);
     },
@@ -70,10 +79,10 @@ export async function startBackup(
     // A rescue without a leader is never refused.
     const isCompared = previous?.source !== undefined && status.health !== 'noLeader';
     const source: BackupSource = {
-      stream: withExplainedError(reply.body, explain),
+      stream: await withLoginMethods(withExplainedError(reply.body, explain), leftOut),
       ...defined({ systemVersion: status.version }),
       needs: licenceNeeds('CONSUL', status.version),
-      ...(Number.isSafeInteger(size) && size > 0 && { size }),
+      ...(Number.isSafeInteger(size) && size > 0 && leftOut.length === 0 && { size }),
       notes,
       incomplete,
       origin,
@@ -106,7 +115,7 @@ async function requestFromAnyServer(
 ): Promise<SnapshotResponse> {
   const status = await readStatus(client, context.signal);
   try {
-    return { status, ...(await requestSnapshot(client, true, context)) };
+    return { status, ...(await requestSnapshot(client, status, true, context)) };
   } catch (error) {
     if (status.health !== 'noLeader' || !hasCode(error, /^consul\./)) throw error;
     throw rewordError(error, () => ({
@@ -123,7 +132,7 @@ function requestFromLeader(client: ConsulClient, context: RunContext): Promise<S
     const status = await readSettledStatus(client, signal);
     assertHasLeader(status, client.target.where);
     hadLeader = true;
-    return { status, ...(await requestSnapshot(client, false, context)) };
+    return { status, ...(await requestSnapshot(client, status, false, context)) };
   };
   const isLeaderLost = (error: unknown) => hadLeader && hasCode(error, 'consul.noLeader');
   const policy = fixedPauses(isLeaderLost, { attempts: 2, pauseMs: LEADER_LOSS_DELAY_MS });
@@ -132,19 +141,40 @@ function requestFromLeader(client: ConsulClient, context: RunContext): Promise<S
 
 async function requestSnapshot(
   client: ConsulClient,
+  { version }: ConsulStatus,
   stale: boolean,
   context: RunContext,
 ): Promise<Omit<SnapshotResponse, 'status'>> {
-  const loginMethods = await listLoginMethods(client, stale, context.signal);
+  const { signal } = context;
+  const { methods, ...loginMethods } = await readLoginMethods(
+    client,
+    (names) => mayBeLeftOut(names, version),
+    { stale, signal },
+  );
   context.progress({ phase: 'Waiting for the cluster to make a snapshot' });
-  const reply = await client.stream('/v1/snapshot', {
-    purpose: 'make a snapshot',
-    needs: 'acl = "write"',
-    query: { stale: stale ? '' : undefined },
-    headersTimeout: client.target.timeouts.prepare * 1000,
-    signal: context.signal,
-  });
-  return { reply, loginMethods };
+  const request = () =>
+    client.stream('/v1/snapshot', {
+      purpose: 'make a snapshot',
+      needs: 'acl = "write"',
+      query: { stale: stale ? '' : undefined },
+      headersTimeout: client.target.timeouts.prepare * 1000,
+      signal,
+    });
+  // A snapshot begins with its size, so an earlier one has to show what will be added.
+  const leftOut = methods.length === 0 ? [] : await missingIn(await request(), methods);
+  return { reply: await request(), loginMethods, leftOut };
+}
+
+async function missingIn({ body }: HttpReply, methods: LoginMethod[]): Promise<LoginMethod[]> {
+  const checker = new RaftChecker();
+  try {
+    for await (const chunk of body as AsyncIterable<Buffer>) await checker.push(chunk);
+    const { facts, notUnderstood } = await checker.finish();
+    const saved = new Set(listFact(facts, 'authMethods'));
+    return notUnderstood === undefined ? methods.filter(({ Name }) => !saved.has(Name)) : [];
+  } finally {
+    checker.destroy();
+  }
 }
 
 /** A leader has all committed writes, whatever the state of the other servers. */

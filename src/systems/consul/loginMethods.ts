@@ -1,41 +1,75 @@
-// Consul before 1.8.10 and 1.9.5 leaves login methods out of its snapshots (hashicorp/consul#9784).
+// Consul before 1.8.10 and 1.9.5 saves only one login method in its snapshots, but all binding rules and tokens
+// (hashicorp/consul#9784). The others are read from the API, and added to the snapshot.
+import type { Readable } from 'node:stream';
 import { messageOf, throwIfCancelled } from '../../core/errors';
 import type { Manifest } from '../../core/model/manifest';
 import { OMITTED_CAUSE } from '../../core/contents/omittedObjects';
 import type { SnapshotReport } from '../../core/ports';
 import { truncatedListText } from '../../text/figures';
 import { compareReleases, compareVersions } from '../shared/raft/versions';
-import { authMethodsSchema } from './api/apiSchemas';
+import { authMethodSchema, authMethodsSchema, type LoginMethod } from './api/apiSchemas';
 import type { ConsulClient } from './api/client';
+import { methodRecord } from './snapshot/methodRecord';
 import { listFact } from './snapshot/report';
 
-/** Consul's answer to which login methods exist. With a `failure`, that is not known, and `names` is empty. */
+/** Consul's answer to which login methods exist. */
 export interface ListedLoginMethods {
   names: readonly string[];
-  /** The message of the error. */
+  /** The message of the error. Both lists may then be incomplete. */
   failure?: string;
 }
 
-/** Returns a failure instead of throwing it, because it must not stop a backup. */
-export async function listLoginMethods(
+export const loginMethodPath = (name: string): string => `acl/method/${name}`;
+
+/**
+ * Returns a failure instead of throwing it, because it must not stop a backup.
+ *
+ * @param select returns the names whose `methods` are read
+ */
+export async function readLoginMethods(
   client: ConsulClient,
-  stale: boolean,
-  signal: AbortSignal,
-): Promise<ListedLoginMethods> {
+  select: (names: string[]) => string[],
+  { stale, signal }: { stale: boolean; signal: AbortSignal },
+): Promise<ListedLoginMethods & { methods: LoginMethod[] }> {
+  const options = {
+    purpose: 'show its login methods',
+    needs: 'acl = "read"',
+    query: { stale: stale ? '' : undefined },
+    signal,
+  };
+  let names: string[] = [];
+  const methods: LoginMethod[] = [];
   try {
-    const methods = await client.json('/v1/acl/auth-methods', authMethodsSchema, {
-      purpose: 'list its login methods',
-      needs: 'acl = "read"',
-      query: { stale: stale ? '' : undefined },
-      signal,
-    });
-    return { names: methods.map(({ Name }) => Name) };
+    const listed = await client.json('/v1/acl/auth-methods', authMethodsSchema, options);
+    names = listed.map(({ Name }) => Name);
+    for (const name of select(names)) {
+      const path = `/v1/acl/auth-method/${encodeURIComponent(name)}`;
+      methods.push(await client.json(path, authMethodSchema, options));
+    }
+    return { names, methods };
   } catch (error) {
     throwIfCancelled(signal);
     const failure = messageOf(error);
     const areAclsOff = /ACL support disabled/i.test(failure);
-    return areAclsOff ? { names: [] } : { names: [], failure };
+    return areAclsOff ? { names, methods } : { names, methods, failure };
   }
+}
+
+/** Selects the methods that the snapshots of a cluster may lack. Which of them is saved depends on the server. */
+export function mayBeLeftOut(names: string[], version: string | undefined): string[] {
+  return names.length > 1 && !savesAllMethods(version) ? names : [];
+}
+
+/** @param methods the snapshot lacks them */
+export async function withLoginMethods(
+  snapshot: Readable,
+  methods: readonly LoginMethod[],
+): Promise<Readable> {
+  if (methods.length === 0) return snapshot;
+  // An error must not go unheard while the code loads.
+  snapshot.on('error', () => undefined);
+  const { withRecords } = await import('./snapshot/withRecords');
+  return withRecords(snapshot, Buffer.concat(methods.map(methodRecord)));
 }
 
 /**
@@ -63,9 +97,9 @@ export function loginMethodGaps(
       {
         cause: OMITTED_CAUSE,
         label: 'login methods missing',
-        text: `Consul leaves login methods out of its snapshots, so a whole restore deletes them: ${truncatedListText(missing)}.${others}`,
-        next: `Save each with "consul acl auth-method read -name ${first} -format json". Upgrade to Consul 1.8.10, 1.9.5 or later, and back up again.`,
-        ids: missing.map((name) => `acl/method/${name}`),
+        text: `Consul has left login methods out of the snapshot, and they could not be added: ${truncatedListText(missing)}.${others}`,
+        next: `Check that "consul acl auth-method read -name ${first}" works with the same address and token, or create the method again. Then back up again.`,
+        ids: missing.map(loginMethodPath),
       },
     ];
   }
@@ -80,7 +114,7 @@ export function loginMethodGaps(
   ];
 }
 
-function savesAllMethods(version: string | undefined): boolean {
+export function savesAllMethods(version: string | undefined): boolean {
   if (version === undefined) return false;
   const firstFixed = compareVersions(version, '1.8') === 0 ? '1.8.10' : '1.9.5';
   return compareReleases(version, firstFixed) >= 0;

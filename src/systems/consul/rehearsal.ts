@@ -6,8 +6,13 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { hasCode, messageOf, throwIfCancelled } from '../../core/errors';
-import type { RunContext, SnapshotReport, StartRehearsalSystem } from '../../core/ports';
-import { endpointOf } from '../shared/http/address';
+import type {
+  ConnectedCluster,
+  RunContext,
+  SnapshotReport,
+  StartRehearsalSystem,
+} from '../../core/ports';
+import { errnoOf } from '../../host/fs/errors';
 import { HttpClient } from '../shared/http/client';
 import { checkIsolation, isolatedSocket, startIsolated } from '../shared/isolatedProgram';
 import { compareVersions } from '../shared/raft/versions';
@@ -17,8 +22,11 @@ import {
   startRehearsalProgram,
   waitOrExplainFailure,
 } from '../shared/rehearsalProgram';
+import { loadHttpSettings, resolveTarget } from './api/connection';
 import { consulErrors } from './errors';
+import { savesAllMethods } from './loginMethods';
 import { startConsulContainer } from './rehearsalContainer';
+import { makeRehearsalKeys } from './rehearsalKeys';
 import { isEnterpriseVersion } from './snapshot/recordTypes';
 
 const SERVER = { title: 'Consul', programs: ['consul'], refuse: consulErrors.noScratch };
@@ -32,20 +40,34 @@ const NO_REQUESTS = { HTTP_PROXY: `http://${HOST}:0`, HTTPS_PROXY: `http://${HOS
 
 /**
  * Starts a temporary server that is as isolated as this machine allows. It joins no cluster, and stores
- * everything in its folder. ACLs are disabled, so no token of the backup is needed.
+ * everything in its folder. ACLs are disabled, so no token of the backup is needed. Only this user can reach it.
  */
 export const startRehearsalSystem: StartRehearsalSystem = async (options, context) => {
-  const { address, stop } = await startServer(options, context);
+  const server = await startServer(options, context);
   return {
-    connected: { name: 'rehearsal', system: 'consul', connection: { address }, secrets: {} },
+    connected: connectedTo(server),
     title: 'a temporary Consul on this machine',
-    volatileKinds: VOLATILE_KINDS,
-    stop,
+    // Without ACLs, an old server lists no login methods, and its snapshots have only one.
+    volatileKinds:
+      (options.report.counts['ACLAuthMethod'] ?? 0) > 1 && !savesAllMethods(options.version)
+        ? [...VOLATILE_KINDS, 'method']
+        : VOLATILE_KINDS,
+    rounds: [{ accept: ['consul.tokensAsleep'] }],
+    stop: server.stop,
   };
 };
 
 type Options = Parameters<StartRehearsalSystem>[0];
-type Server = RehearsalProgram & { address: string };
+interface Endpoint {
+  address: string;
+  /** Further fields of the connection. */
+  tls?: Record<string, string>;
+}
+type Server = RehearsalProgram & Endpoint;
+
+function connectedTo({ address, tls }: Endpoint): ConnectedCluster {
+  return { name: 'rehearsal', system: 'consul', connection: { address, ...tls }, secrets: {} };
+}
 
 /** Prefers `consul` in namespaces, then its image without a network, and then `consul` as a plain process. */
 async function startServer(options: Options, context: RunContext): Promise<Server> {
@@ -55,20 +77,31 @@ async function startServer(options: Options, context: RunContext): Promise<Serve
   const settings = serverSettings(name, report);
   const obstacle = await whyNotIsolated(options);
   if (obstacle === undefined)
-    return whenReady(await startFromPath(settings, options, 'isolated'), name, signal);
+    return whenReady(await startFromPath(settings, options, 'isolated', signal), name, signal);
   log.debug(obstacle);
   const isEnterprise =
     report.facts['enterpriseTypes'] !== undefined || isEnterpriseVersion(version ?? '');
   try {
     const origin = { version, isEnterprise };
-    const container = await startConsulContainer(name, settings, origin, env, context);
+    // By default, other accounts can't write to a named pipe, so they can send no request.
+    const socketPath =
+      process.platform === 'win32' ? `//./pipe/${name}` : isolatedSocket(SERVER, options.folder);
+    const container = await startConsulContainer(
+      { name, socketPath },
+      settings,
+      origin,
+      env,
+      context,
+    );
     return await whenReady(container, name, signal);
   } catch (imageError) {
     throwIfCancelled(signal);
-    const plain = await startFromPath(settings, options, 'plain');
-    await whenReady(plain, name, signal).catch((error: unknown) => {
-      throw plain.ended()?.isMissing === true ? imageError : error;
-    });
+    const plain = await startFromPath(settings, options, 'plain', signal).catch(
+      (error: unknown) => {
+        throw error instanceof Error && errnoOf(error.cause) === 'ENOENT' ? imageError : error;
+      },
+    );
+    await whenReady(plain, name, signal);
     log.info(
       "The temporary Consul can't be isolated here, so only its settings keep it from the network. To isolate it, pull its image into a Docker engine on this machine.",
     );
@@ -79,7 +112,7 @@ async function startServer(options: Options, context: RunContext): Promise<Serve
 /** Stops a server that does not get ready. */
 async function whenReady(server: Server, name: string, signal: AbortSignal): Promise<Server> {
   try {
-    const probe = () => isServerReady(server.address, name, signal);
+    const probe = () => isServerReady(server, name, signal);
     const failure = await waitOrExplainFailure(probe, server.ended, signal);
     if (failure === undefined) return server;
     throw consulErrors.noScratch({
@@ -98,6 +131,7 @@ async function startFromPath(
   settings: Readonly<Record<string, unknown>>,
   { folder, env }: Options,
   way: 'isolated' | 'plain',
+  signal: AbortSignal,
 ): Promise<Server> {
   const { PATH = '', HOME = '', SystemRoot = '' } = env;
   // Pass a minimal environment, so that no variable redirects the server.
@@ -106,8 +140,10 @@ async function startFromPath(
   const data = join(folder, 'consul');
   await mkdir(data, { recursive: true, mode: 0o700 });
   const [http = 0, server = 0, serf = 0] = await findFreePorts(3);
+  const program = { version: programVersion, env: minimalEnv };
+  const keys = way === 'plain' ? await makeRehearsalKeys(folder, program, signal) : undefined;
   const ports = {
-    http,
+    ...(keys === undefined ? { http } : { http: -1, https: http }),
     server,
     serf_lan: serf,
     serf_wan: -1,
@@ -120,6 +156,7 @@ async function startFromPath(
   const hasPeering = way === 'plain' && compareVersions(programVersion, '1.13') >= 0;
   const config = {
     ...settings,
+    ...keys?.settings,
     ...(hasPeering && { peering: { enabled: false } }),
     data_dir: data,
     client_addr: HOST,
@@ -128,14 +165,15 @@ async function startFromPath(
   await writeFile(file, JSON.stringify(config), { mode: 0o600 });
   const args = ['agent', `-config-file=${file}`];
   const licence = await licenceVariable('CONSUL', env);
-  if (way === 'isolated') {
+  if (keys === undefined) {
     const script = { script: 'exec consul "$@"', args, port: http, licence };
     const address = `unix://${isolatedSocket(SERVER, folder)}`;
     return { ...startIsolated(SERVER, folder, script, env), address };
   }
-  const variables = { ...minimalEnv, ...NO_REQUESTS, ...licence };
-  const program = startRehearsalProgram(folder, 'consul', args, variables);
-  return { ...program, address: `http://${HOST}:${http}` };
+  // Consul writes the plain snapshot to a temporary file.
+  const variables = { ...minimalEnv, ...NO_REQUESTS, ...licence, TMPDIR: folder, TMP: folder };
+  const started = startRehearsalProgram(folder, 'consul', args, variables);
+  return { ...started, address: `https://${HOST}:${http}`, tls: keys.connection };
 }
 
 /** Consul is also rehearsed without Linux or namespaces, and through a version manager's script. */
@@ -181,18 +219,13 @@ function serverSettings(name: string, { facts, counts }: SnapshotReport): Record
 
 /** Whether the server with this node name responds at the address and has a leader. */
 export async function isServerReady(
-  address: string,
+  endpoint: Endpoint,
   name: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { address: origin, ...socket } = endpointOf(address);
   const http = new HttpClient({
-    origin,
-    ...socket,
-    pathPrefix: '',
-    headers: {},
+    ...(await loadHttpSettings(resolveTarget(connectedTo(endpoint), {}), {})),
     timeouts: { connect: PROBE_TIMEOUT_MS, headers: PROBE_TIMEOUT_MS, idle: PROBE_TIMEOUT_MS },
-    where: 'The Consul of the rehearsal',
   });
   const getText = async (path: string) => (await http.getText({ path, signal })).text;
   try {

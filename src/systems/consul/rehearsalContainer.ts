@@ -54,7 +54,7 @@ interface Image {
  * @throws `consul.noScratch`, `docker.*`
  */
 export async function startConsulContainer(
-  name: string,
+  { name, socketPath }: { name: string; socketPath: string },
   settings: Readonly<Record<string, unknown>>,
   origin: Origin,
   env: Environment,
@@ -117,7 +117,7 @@ export async function startConsulContainer(
       const ended = await attachToContainer(engine, Id, licence);
       const purpose = 'start a Consul for a rehearsal';
       await callEngine(engine, (docker) => docker.getContainer(Id).start(), { purpose, signal });
-      const port = await forwardPort(engine, Id, HTTP_PORT);
+      const port = await forwardPort(engine, Id, HTTP_PORT, socketPath);
       const stopAll = () => {
         port.close();
         return stop();
@@ -154,7 +154,7 @@ async function attachToContainer(
   }
   connection.pipe(output);
   connection.write(`${licence.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n`);
-  return () => (hasEnded ? { words: lastOutputLine(outputTail), isMissing: false } : undefined);
+  return () => (hasEnded ? { words: lastOutputLine(outputTail) } : undefined);
 }
 
 /** Connects to the default engine of the Docker CLI if it is local. A remote engine is never contacted. */

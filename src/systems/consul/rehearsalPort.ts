@@ -1,15 +1,18 @@
 import { once } from 'node:events';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { shellScript } from '../../text/script';
 import type { DockerEngine } from '../docker/engine/engine';
 import { runInContainer } from '../docker/engine/exec';
 import reachPort from './reachPort.sh';
 
-const HOST = '127.0.0.1';
-
-/** Opens a port on the loopback address that leads to a port in a container without a network. */
-export async function forwardPort(engine: DockerEngine, container: string, port: number) {
+/** Opens a Unix socket or a named pipe that leads to a port in a container without a network. */
+export async function forwardPort(
+  engine: DockerEngine,
+  container: string,
+  port: number,
+  socketPath: string,
+) {
   const command = ['/bin/sh', '-c', shellScript([reachPort]), 'sh', String(port)];
   const closing = new AbortController();
   const forward = async (input: Socket) => {
@@ -18,14 +21,14 @@ export async function forwardPort(engine: DockerEngine, container: string, port:
     const { output } = await runInContainer(engine, container, request);
     await pipeline(output, input);
   };
-  const server = createServer({ noDelay: true }, (socket) => {
+  const server = createServer((socket) => {
     // The client reports a broken connection.
     socket.on('error', () => undefined);
     forward(socket).catch(() => socket.destroy());
   });
-  await once(server.listen(0, HOST), 'listening');
+  await once(server.listen(socketPath), 'listening');
   return {
-    address: `http://${HOST}:${(server.address() as AddressInfo).port}`,
+    address: `unix://${socketPath}`,
     close(): void {
       server.close();
       closing.abort();

@@ -16,7 +16,7 @@ import relay from './relay.script.js';
 const ISOLATION_PROGRAMS = ['unshare', 'mount', 'pivot_root', 'ip'];
 const SOCKET = 'api.sock';
 /** Node cuts off a longer path, and would connect outside of the private folder. */
-const MAX_SOCKET_PATH_BYTES = 107;
+const MAX_SOCKET_PATH_BYTES = process.platform === 'linux' ? 107 : 103;
 
 /** A server that runs without this machine's network and files, because restored data can name real ones. */
 export interface IsolatedServer {

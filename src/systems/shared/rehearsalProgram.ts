@@ -9,8 +9,6 @@ import runUntilStdinCloses from './runUntilStdinCloses.sh';
 /** How long a rehearsal system may take until it responds. */
 const START_TIMEOUT_MS = 60_000;
 const MAX_OUTPUT_LENGTH = 2000;
-/** The exit code of a shell for a missing program. */
-const EXIT_NOT_FOUND = 127;
 
 /** Runs its arguments as a program until standard input closes. It then deletes the folder in `$0`, if there is one. */
 export const RUN_UNTIL_STDIN_CLOSES = shellScript([runUntilStdinCloses]);
@@ -18,7 +16,7 @@ export const RUN_UNTIL_STDIN_CLOSES = shellScript([runUntilStdinCloses]);
 /** A program that was started for a rehearsal. */
 export interface RehearsalProgram {
   /** Returns the program's last output line once it has ended. */
-  ended: () => { words: string; isMissing: boolean } | undefined;
+  ended: () => { words: string } | undefined;
   stop: () => Promise<void>;
 }
 
@@ -48,14 +46,14 @@ export function startRehearsalProgram(
       .setEncoding('utf8')
       .on('data', (text: string) => (output = (output + text).slice(-MAX_OUTPUT_LENGTH)));
   }
-  let end: { words: string; isMissing: boolean } | undefined;
+  let end: { words: string } | undefined;
   const exited = new Promise<void>((resolve) => {
-    child.once('error', ({ message, code }: NodeJS.ErrnoException) => {
-      end = { words: message, isMissing: code === 'ENOENT' };
+    child.once('error', ({ message }) => {
+      end = { words: message };
       resolve();
     });
-    child.once('close', (code) => {
-      end ??= { words: lastOutputLine(output), isMissing: code === EXIT_NOT_FOUND };
+    child.once('close', () => {
+      end ??= { words: lastOutputLine(output) };
       resolve();
     });
   });

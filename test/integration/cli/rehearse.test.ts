@@ -3,12 +3,13 @@ import { existsSync } from 'node:fs';
 import { copyFile, mkdir, mkdtemp, open, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { extract } from 'tar-stream';
 import { z } from 'zod';
+import { startRehearsalSystem } from '../../../src/systems/consul/rehearsal';
 import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { type RunningEngine, startEngine } from '../../programs/docker/engine';
 import { runInNode } from '../../programs/docker/labNode';
@@ -19,6 +20,7 @@ import { waitFor } from '../../programs/wait';
 import { startFaultProxy } from '../../support/faultProxy';
 import { snapOf } from '../../support/snapshots/archives';
 import { encode } from '../../support/snapshots/msgpack';
+import { context } from '../consul/support';
 import { outputSchemas } from './support/outputSchemas';
 import { importResticImage } from '../../programs/storage/restic';
 import { CliWorkspace } from './support/cliWorkspace';
@@ -163,6 +165,45 @@ describe('A rehearsed restore of Consul @repeatable', function () {
     assert.deepEqual(await rehearse(), { code: 0, isMarked: true, isSaid: true });
   });
 
+  it('answers nobody without its keys on any port, where it cannot be isolated', async () => {
+    const own = join(folder.path, 'keys');
+    await mkdir(own, { mode: 0o700 });
+    await writeFile(join(own, 'unshare'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
+    const report = { facts: {}, counts: {} };
+    const options = { folder: own, report, env: { ...env, PATH: `${own}:${env['PATH'] ?? ''}` } };
+    const system = await startRehearsalSystem(
+      options as unknown as Parameters<typeof startRehearsalSystem>[0],
+      context(),
+    );
+    try {
+      const { ports } = JSON.parse(await readFile(join(own, 'consul.json'), 'utf8')) as {
+        ports: { http: number; https?: number; server: number; serf_lan: number };
+      };
+      const api = `127.0.0.1:${ports.https ?? ports.http}`;
+      const getKeys = ['kv', 'get', '-recurse', `-ca-file=${own}/consul-agent-ca.pem`];
+      await assert.rejects(run(consul.program, ['kv', 'get', '-recurse', `-http-addr=${api}`]));
+      await assert.rejects(run(consul.program, [...getKeys, `-http-addr=https://${api}`]));
+      const certificate = `${own}/dc1-server-consul-0`;
+      const keys = [`-client-cert=${certificate}.pem`, `-client-key=${certificate}-key.pem`];
+      await run(consul.program, [...getKeys, `-http-addr=https://${api}`, ...keys]);
+
+      // A plain RPC connection begins with the byte 0.
+      const ping = [{ ServiceMethod: 'Status.Ping', Seq: 0 }, {}].map((part) => encode(part));
+      const rpc = connect(ports.server, '127.0.0.1').on('error', () => undefined);
+      rpc.write(Buffer.concat([Buffer.of(0), ...ping]));
+      const isAnswered = await new Promise((resolve) => {
+        rpc.on('data', () => resolve(true)).on('close', () => resolve(false));
+      });
+      rpc.destroy();
+      assert.equal(isAnswered, false);
+
+      const joined = await consul.request('PUT', `/v1/agent/join/127.0.0.1:${ports.serf_lan}`);
+      assert.match(joined.body.toString(), /encrypt/i);
+    } finally {
+      await system.stop();
+    }
+  });
+
   it('fails for a damaged backup, and records that in its manifest', async () => {
     const { at, id, path } = await backedUp('two');
     const file = await open(path, 'r+');
@@ -197,7 +238,7 @@ describe('A rehearsed restore of Consul @repeatable', function () {
         // Files left by a killed rehearsal are deleted with the test's folder.
         `TMPDIR=${folder.path}`,
       ];
-      // Runs on the engine's machine, because the ports are open only there.
+      // Runs on the engine's machine.
       const program = ['/usr/bin/env', '-i', ...words, process.execPath, at.script, 'rehearse', id];
       const rehearse = () => runInNode(engine.node, ...(program as [string, ...string[]]));
       await assert.rejects(rehearse(), new RegExp(`docker pull consul:${consul.version}`));

@@ -4,13 +4,13 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { snapOf } from '../../support/snapshots/archives';
+import { encode } from '../../support/snapshots/msgpack';
 import { caRoot, stateBin } from '../../support/snapshots/records';
 import type { WholeAdapter } from '../../../src/core/ports';
 import { isFollowUp } from '../../../src/sheets/planLineRoles';
 import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { waitFor } from '../../programs/wait';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
-import type { RestorePlan } from '../../../src/core/model/plan';
 import {
   MASTER_TOKEN,
   adapterFor,
@@ -61,16 +61,11 @@ describe('Consul: the state after a restore', function () {
       context(),
     );
 
-  it('names in the backup the login methods that Consul left out', async () => {
+  it('has all login methods in the backup, also those that Consul leaves out', async () => {
     const { notes, report } = await save(adapter());
-    const missing = report.facts['missingAuthMethods'];
-    const written = report.counts['ACLAuthMethod'] ?? 0;
-    // Consul from 1.8.10 on writes both.
-    assert.equal(written + (Array.isArray(missing) ? missing.length : 0), 2);
-    const told = notes.filter((note) =>
-      /^Login methods are missing .*: login-(one|two)\./.test(note),
-    );
-    assert.equal(told.length, 2 - written);
+    assert.equal(report.counts['ACLAuthMethod'], 2);
+    assert.equal(report.facts['missingAuthMethods'], undefined);
+    assert.doesNotMatch(notes.join(), /Login methods are missing/);
   });
 
   it('compares methods, roles, rules, configuration entries and the values of keys', async () => {
@@ -151,27 +146,6 @@ describe('Consul: the state after a restore', function () {
     );
   });
 
-  it('names a lock whose session has ended, and releases it as the plan says', async () => {
-    const made = await requestOk(consul, 'PUT', '/v1/session/create', { Name: 'owner' });
-    const { ID: session } = made as { ID: string };
-    await requestOk(consul, 'PUT', `/v1/kv/leader?acquire=${session}`, Buffer.from('me'));
-    const saved = await save(adapter());
-    await requestOk(consul, 'PUT', `/v1/session/destroy/${session}`);
-
-    const { items } = await adapter().planRestore(wholeRequest(saved.report), context());
-    const line = items.find(({ code }) => code === 'consul.locks');
-    assert.match(line?.detail ?? '', new RegExp(`^leader \\(session ${session}\\)`));
-    await restore(adapter(), saved);
-    const owner = async () => {
-      const [entry] = (await requestOk(consul, 'GET', '/v1/kv/leader')) as { Session?: string }[];
-      return entry?.Session;
-    };
-    assert.equal(await owner(), session);
-    const [, way] = /PUT (\/v1\/session\/destroy\/[\w-]+)/.exec(line?.detail ?? '') ?? [];
-    await requestOk(consul, 'PUT', way ?? '');
-    assert.equal(await owner(), undefined);
-  });
-
   it('lets a node with the same name register again after its old entry is removed', async () => {
     const saved = await save(adapter());
     const rebuilt = await startConsul({ acl: { masterToken: MASTER_TOKEN } });
@@ -208,6 +182,21 @@ describe('Consul: the state after a restore', function () {
     }
   });
 
+  it('refuses a configuration entry of a kind that the cluster does not know', async () => {
+    assert.deepEqual((await save(adapter())).report.facts['configKinds'], ['service-defaults']);
+    const value = Buffer.concat([encode('newer-kind'), encode({ Name: 'n'.repeat(2 ** 21) })]);
+    const file = join(consul.folder, 'newer.snap');
+    await writeFile(file, await snapOf(stateBin([{ type: 22, value }])));
+    const cli = new CliWorkspace(join(consul.folder, 'newer'), { TOKEN: MASTER_TOKEN });
+    await cli.configure({
+      prod: { system: 'consul', address: consul.address, token: { env: 'TOKEN' } },
+    });
+    const { code, out, err } = await cli.run(['restore', file, '--to', 'prod', '--yes']);
+    assert.equal(code, 3, out + err);
+    assert.match(out, /kinds\s+newer-kind/);
+    await requestOk(consul, 'GET', '/v1/config/service-defaults/web');
+  });
+
   // This comes last, because it leaves the server without a working leader.
   it('ends with 4 if the provider of the CA can’t be reached', async () => {
     const Config = {
@@ -229,44 +218,5 @@ describe('Consul: the state after a restore', function () {
     assert.match(err, /ca\s+set-config/);
     const { counts } = (await save(adapter(), 'stale')).report;
     assert.equal(counts['KVS'], undefined);
-  });
-});
-
-describe('Consul: login methods without binding rules', function () {
-  this.timeout(120_000);
-  let consul: RunningConsul;
-  before(async () => {
-    consul = await startConsul({ acl: { masterToken: MASTER_TOKEN } });
-  });
-  after(() => consul.stop());
-
-  it('are in the backup, or else named by the status, the plan and the result', async () => {
-    const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    const Config = { JWTValidationPubKeys: [publicKey.export({ type: 'spki', format: 'pem' })] };
-    const names = ['m1', 'm2'];
-    for (const Name of names)
-      await requestOk(consul, 'PUT', '/v1/acl/auth-method', { Name, Type: 'jwt', Config });
-    const cli = new CliWorkspace(join(consul.folder, 'operator'), { TOKEN: MASTER_TOKEN });
-    await cli.configure({
-      prod: { system: 'consul', address: consul.address, token: { env: 'TOKEN' } },
-    });
-    const backup = await cli.run(['backup', 'prod']);
-    const status = await cli.run(['status']);
-    const { plan } = (await cli.json(['restore', 'prod', '--dry-run'])) as { plan: RestorePlan };
-    const restored = await cli.run(['restore', 'prod', '--yes']);
-
-    // Consul from 1.8.10 on loses none.
-    const left = (await requestOk(consul, 'GET', '/v1/acl/auth-methods')) as { Name: string }[];
-    const lost = names.filter((name) => !left.some(({ Name }) => Name === name));
-    const paths = lost.map((name) => `acl/method/${name}`);
-    assert.deepEqual(plan.differingPaths?.removed, paths);
-    const line = plan.items.find(({ code }) => code === 'core.safetyOmits');
-    assert.deepEqual(line?.title.match(/acl\/\S+/g) ?? [], paths);
-    assert.equal(status.out.startsWith('Restorable'), lost.length === 0, status.out);
-    assert.equal(backup.code, lost.length === 0 ? 0 : 4, backup.err);
-    assert.equal(restored.code, 0, restored.err);
-    for (const path of paths) assert.ok(status.out.includes(path), status.out);
-    const result = restored.out.slice(restored.out.indexOf('Restored "prod"'));
-    for (const path of paths) assert.ok(result.includes(path), restored.out);
   });
 });

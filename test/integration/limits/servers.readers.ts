@@ -168,7 +168,7 @@ export const readers: Reader[] = [
         if (url === '/v1/status/leader') to.end(json('127.0.0.1:8300'));
         else send(to, faulty(valid, trial, 64 * MIB));
       });
-      return async () => String(await isServerReady(address, 'rehearsal', signal));
+      return async () => String(await isServerReady({ address }, 'rehearsal', signal));
     },
   },
   {

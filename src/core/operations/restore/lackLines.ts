@@ -31,6 +31,7 @@ export function lackLines(
   const isAll = choices?.only === undefined;
   const isSelected = (id: string) =>
     choices?.except?.includes(id) !== true &&
+    !items.some(({ keeps }) => keeps?.includes(id)) &&
     (isAll || changes.some((change) => change.chosen && `${id}/`.startsWith(`${change.id}/`)));
   const missing = (missingObjectsOf(backup) ?? []).filter(isSelected);
   const gaps = (backup.gaps ?? [])

@@ -1,4 +1,5 @@
 import { defined } from '../../util/defined';
+import { withoutKept } from '../../contents/omittedObjects';
 import { coreErrors } from '../../errors';
 import type { RestorePlan } from '../../model/plan';
 import type {
@@ -60,7 +61,7 @@ export async function prepareWholeRestore(
 
     // The safety backup is newer than `differences`, so it shows more exactly what was replaced.
     const sinceSafetyBackup = safety && (await compare?.(safety.id));
-    const replaced = sinceSafetyBackup ?? differences;
+    const replaced = withoutKept(sinceSafetyBackup, items) ?? differences;
     const reported = await adapter.describeRestored?.(context);
     return { checks, ...defined({ replaced: replaced && summarize(replaced), reported }) };
   };
@@ -79,7 +80,9 @@ async function compareAgain(
   context: RunContext,
 ) {
   if (!keepsToPlan && plan.safetyBackup) return undefined;
-  const differences = (await compare?.()) ?? (await liveEntryDifferences(source, deps, context));
+  const differences =
+    withoutKept(await compare?.(), plan.items) ??
+    (await liveEntryDifferences(source, deps, context));
   if (keepsToPlan && differences && plan.differences) {
     const { volatileKinds } = deps.definition.capabilities;
     const unplanned = unplannedLosses(plan, differences, volatileKinds);

@@ -74,6 +74,16 @@ export const tokensSchema = list(z.object({ AccessorID: z.string() }));
 /** `GET /v1/acl/auth-methods`. */
 export const authMethodsSchema = list(z.object({ Name: z.string() }));
 
+/** `GET /v1/acl/auth-method/NAME`. Its `Config` can have credentials. */
+export const authMethodSchema = z.looseObject({
+  Name: z.string(),
+  Type: z.string(),
+  MaxTokenTTL: z.string().optional(),
+  CreateIndex: z.number(),
+});
+
+export type LoginMethod = z.infer<typeof authMethodSchema>;
+
 /** `GET /v1/acl/token/self`. The secret in the response is dropped. */
 export const tokenSelfSchema = z.object({
   AccessorID: z.string(),
@@ -90,7 +100,7 @@ export const nodesSchema = z.array(z.object({ ID: z.string().default(''), Node: 
 export const keyValuesSchema = z.array(z.object({ Key: z.string(), Value: z.string().nullish() }));
 
 /** `GET /v1/session/list`. */
-export const sessionsSchema = list(z.object({ ID: z.string() }));
+export const sessionsSchema = list(z.object({ ID: z.string(), Node: z.string().default('') }));
 
 /** `GET /v1/catalog/services`: tags by service name. */
 export const servicesSchema = z.record(z.string(), z.unknown());

@@ -55,6 +55,14 @@ export class ObjectWriter {
     }
   }
 
+  /** Frees a key if this session has its lock. The key keeps its value. */
+  async unlockKey(key: string, session: string, signal: AbortSignal): Promise<void> {
+    const found = await this.readKey(key, signal);
+    if (found?.Session !== session) return;
+    const step = JSON.stringify({ Verb: 'unlock', Key: key, Value: found.Value, Session: session });
+    await this.#runStep(`{"Flags":${found.Flags},${step.slice(1)}`, 'key = "write"', signal);
+  }
+
   /**
    * Runs KV steps as one transaction, which works for any key name. If a step is refused, nothing is written.
    *
@@ -143,7 +151,11 @@ const transactionSchema = z.object({
   Results: z
     .array(
       z.object({
-        KV: keyValuesSchema.element.extend({ ModifyIndex: z.number(), Flags: z.string() }),
+        KV: keyValuesSchema.element.extend({
+          ModifyIndex: z.number(),
+          Flags: z.string(),
+          Session: z.string().optional(),
+        }),
       }),
     )
     .nullish(),

@@ -1,9 +1,16 @@
 import { hasCode, throwIfCancelled } from '../../../core/errors';
 import type { RestorePlan, RestorePlanItem } from '../../../core/model/plan';
-import { applicableLines, blocker, info, warning } from '../../../core/model/planLines';
-import type { RunContext, SnapshotReport } from '../../../core/ports';
+import {
+  applicableLines,
+  blocker,
+  info,
+  unlessAccepted,
+  warning,
+} from '../../../core/model/planLines';
+import type { RunContext, SnapshotReport, WholeRestoreRequest } from '../../../core/ports';
 import { counted, truncatedListText } from '../../../text/figures';
-import { snapshotRemarks } from '../snapshot/report';
+import { isFromOtherServers } from '../../shared/raft/otherServers';
+import { listFact, snapshotRemarks } from '../snapshot/report';
 import { unlessDenied, type ConsulClient } from '../api/client';
 import { readTokenAccess, type TokenAccess } from '../inventory';
 import { readLiveObjects, conflictItems, type LiveObjects } from './restoreSnapshot';
@@ -12,8 +19,10 @@ import { caRootsSchema, tokensSchema } from '../api/apiSchemas';
 import { BOOTSTRAP_ACLS } from '../errors';
 import { checkedNeedLines } from '../needs';
 import { testSnapshotAccess } from '../testAccess';
+import { keptMethodItems, type KeptMethods, readKeptMethods } from './keptMethods';
 import { loadItems } from './loadItems';
-import { versionItems, type Versions } from './versionItems';
+import { lockItems, readReturningLocks, type ReturningLocks } from './locks';
+import { readRefusedKinds, versionItems, type Versions } from './versionItems';
 
 /** The service mesh CA of a running cluster. */
 export interface MeshCa {
@@ -31,14 +40,19 @@ export interface TargetState {
   live: LiveObjects;
   /** Of all tokens of the cluster, if they could be listed. */
   accessors?: string[] | undefined;
+  /** These three are absent if the cluster accepts no restore. */
+  refusedKinds?: string[];
+  kept?: KeptMethods;
+  locks?: ReturningLocks;
 }
 
 /** Reads the cluster state for a plan. Changes nothing. */
 export async function readTargetState(
   client: ConsulClient,
-  content: SnapshotReport,
+  request: WholeRestoreRequest,
   { signal }: RunContext,
 ): Promise<TargetState> {
+  const { content, manifest } = request;
   const status = await readSettledStatus(client, signal);
   const query: Record<string, string> = status.health === 'noLeader' ? { stale: '' } : {};
   const token = await readTokenAccess(client, signal, query);
@@ -64,19 +78,39 @@ export async function readTargetState(
         .json('/v1/acl/tokens', tokensSchema, { purpose: 'list its tokens', query, signal })
         .catch(() => throwIfCancelled(signal))
     : undefined;
+  const accessors = tokens?.map(({ AccessorID }) => AccessorID);
+  const state = { status, token, isDenied, ca, live, accessors };
+  if (isDenied || status.health === 'noLeader') return state;
+  const versions = { target: status.version, madeBy: manifest?.system.version };
   return {
-    status,
-    token,
-    isDenied,
-    ca,
-    live,
-    accessors: tokens?.map(({ AccessorID }) => AccessorID),
+    ...state,
+    refusedKinds: await readRefusedKinds(client, content, versions, signal),
+    kept: await readKeptMethods(client, request, status.version, signal),
+    locks: await readLocks(client, content, state, signal),
   };
+}
+
+export function readLocks(
+  client: ConsulClient,
+  content: SnapshotReport,
+  { status, live }: TargetState,
+  signal: AbortSignal,
+): Promise<ReturningLocks> {
+  // Emptied servers can have their earlier IDs.
+  const hasHistory =
+    content.servers?.some(({ id }) => status.serverIds.includes(id)) === true &&
+    !isEmptied(content, status);
+  return readReturningLocks(client, content, { sessions: live.sessions, hasHistory }, signal);
+}
+
+/** The reported index can be some seconds old, so only one that is far behind counts. */
+function isEmptied({ identity }: SnapshotReport, { index }: ConsulStatus): boolean {
+  return index !== undefined && index + 100 < (identity.index ?? 0) / 2;
 }
 
 export function restorePlanItems(
   content: SnapshotReport,
-  { status, token, isDenied, ca, live, accessors }: TargetState,
+  { status, token, isDenied, ca, live, accessors, refusedKinds, kept, locks }: TargetState,
   backup: Omit<Versions, 'target'> = {},
 ): RestorePlanItem[] {
   const general = [
@@ -90,7 +124,12 @@ export function restorePlanItems(
           `Use a token with acl = "write". ${BOOTSTRAP_ACLS}`,
         ),
     ),
-    ...versionItems(content, { ...backup, target: status.version }),
+    ...versionItems(content, {
+      ...backup,
+      target: status.version,
+      refusedKinds,
+      isOtherCluster: isFromOtherServers(content, status.serverIds),
+    }),
     ...loadItems(content, { ...backup, target: status.version }),
     ...datacenterItems(
       content,
@@ -98,16 +137,22 @@ export function restorePlanItems(
       'Nodes and services keep the datacenter they were registered in.',
     ),
     ...serverItems(content, status),
+    ...(kept ? keptMethodItems(kept, backup.accept) : []),
+    ...(locks ? lockItems(locks) : []),
   ];
   if (content.notUnderstood !== undefined) {
     return [...general, ...notUnderstoodItems(content.notUnderstood, token)];
   }
+  const missingAuthMethods = listFact(content.facts, 'missingAuthMethods').filter(
+    (name) => kept?.methods.some(({ Name }) => Name === name) !== true,
+  );
+  const remarks = snapshotRemarks({ facts: { ...content.facts, missingAuthMethods } });
   return [
     ...general,
-    ...tokenItems(content, token),
+    ...tokenItems(content, token, status).map((line) => unlessAccepted(line, backup.accept)),
     ...meshCaItems(content, ca),
     ...checkedNeedLines(content, { ...token, accessors, serverIds: status.serverIds }),
-    ...snapshotRemarks(content).map((remark) => ({ severity: 'warning' as const, ...remark })),
+    ...remarks.map((remark) => ({ severity: 'warning' as const, ...remark })),
     ...conflictItems(content, live),
   ];
 }
@@ -177,12 +222,7 @@ function serverItems(content: SnapshotReport, status: ConsulStatus): RestorePlan
   const { servers = [] } = content;
   const backupCount = servers.length;
   const now = status.servers.length;
-  const { serverIds } = status;
-  if (
-    backupCount > 0 &&
-    serverIds.length > 0 &&
-    !servers.some(({ id }) => serverIds.includes(id))
-  ) {
+  if (isFromOtherServers(content, status.serverIds)) {
     const addresses = servers.map(({ address }) => address);
     return [
       warning(
@@ -203,14 +243,25 @@ function serverItems(content: SnapshotReport, status: ConsulStatus): RestorePlan
   ];
 }
 
-function tokenItems(content: SnapshotReport, token: TokenAccess): RestorePlanItem[] {
+function tokenItems(
+  content: SnapshotReport,
+  token: TokenAccess,
+  status: ConsulStatus,
+): RestorePlanItem[] {
   const tokenCount = content.counts['ACLToken'] ?? 0;
   if (!token.aclEnabled) {
     if (tokenCount === 0) return [];
     const title = 'The backup has ACL tokens, but the cluster runs without ACLs';
     const detail =
       'Everyone who reaches the cluster can read the restored data. The tokens have no effect until ACLs are enabled.';
-    return [warning('consul.tokensAsleep', title, detail)];
+    // A cluster whose ACLs were turned off keeps its tokens, and its own data is open already.
+    return isFromOtherServers(content, status.serverIds)
+      ? [
+          blocker('consul.tokensAsleep', title, `${detail} Enable ACLs first.`, {
+            acceptable: true,
+          }),
+        ]
+      : [warning('consul.tokensAsleep', title, detail)];
   }
   const accessors = content.facts['aclTokenAccessors'];
   const stays =

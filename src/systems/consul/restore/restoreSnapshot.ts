@@ -41,19 +41,24 @@ export async function readLiveObjects(
 ): Promise<LiveObjects> {
   const isComplete = completeListTest(token, version);
   const readList = async <T extends z.ZodType>(
-    fact: string,
+    neededFor: readonly string[],
     path: string,
     schema: T,
     purpose: string,
   ): Promise<z.infer<T> | undefined> => {
-    if (listFact(facts, fact).length === 0) return undefined;
+    if (neededFor.every((fact) => listFact(facts, fact).length === 0)) return undefined;
     const list = await unlessDenied(client.list(path, schema, { purpose, query, signal }));
     return list !== undefined && isComplete(list) ? list.items : undefined;
   };
   const [nodes, sessions, services] = await Promise.all([
-    readList('nodeIds', '/v1/catalog/nodes', nodesSchema, 'list its nodes'),
-    readList('endlessLocks', '/v1/session/list', sessionsSchema, 'list its sessions'),
-    readList('agentServices', '/v1/catalog/services', servicesSchema, 'list its services'),
+    readList(['nodeIds', 'endlessLocks'], '/v1/catalog/nodes', nodesSchema, 'list its nodes'),
+    readList(
+      ['endlessLocks', 'expiringLocks'],
+      '/v1/session/list',
+      sessionsSchema,
+      'list its sessions',
+    ),
+    readList(['agentServices'], '/v1/catalog/services', servicesSchema, 'list its services'),
   ]);
   return {
     nodes: nodes && new Map(nodes.map(({ Node, ID }) => [Node, ID])),
@@ -67,11 +72,7 @@ export async function readLiveObjects(
  * because plans are compared by title.
  */
 export function conflictItems(content: SnapshotReport, live: LiveObjects): RestorePlanItem[] {
-  return [
-    ...nodeIdItems(content, live),
-    ...staleLockItems(content, live),
-    ...servicesWithoutAgentItems(content, live),
-  ];
+  return [...nodeIdItems(content, live), ...servicesWithoutAgentItems(content, live)];
 }
 
 /** Returns the agent services in the snapshot that are no longer registered. */
@@ -109,26 +110,6 @@ function* nodeIdItems(
   );
 }
 
-/** A session without a TTL ends only with its node or by hand, so its restored locks never expire. */
-function* staleLockItems(
-  { facts }: SnapshotReport,
-  { sessions }: LiveObjects,
-): Iterable<RestorePlanItem> {
-  if (sessions === undefined) return;
-  const staleLocks = listFact(facts, 'endlessLocks')
-    .map(splitIdAndName)
-    .filter(([session]) => !sessions.has(session));
-  const [first] = staleLocks;
-  if (first === undefined) return;
-  yield warning(
-    'consul.locks',
-    'Some restored locks belong to sessions that have ended',
-    `${truncatedListText(staleLocks.map(([session, key]) => `${key} (session ${session})`))}. ` +
-      'They never expire. After the restore, destroy these sessions with ' +
-      `PUT /v1/session/destroy/${first[0]}.`,
-  );
-}
-
 /** hashicorp/consul#4212. */
 function* servicesWithoutAgentItems(
   content: SnapshotReport,
@@ -145,9 +126,9 @@ function* servicesWithoutAgentItems(
 }
 
 /** Splits `<id> <name>`. Only the name may contain spaces. */
-function splitIdAndName(entry: string): [id: string, name: string] {
-  const upload = entry.indexOf(' ');
-  return [entry.slice(0, upload), entry.slice(upload + 1)];
+export function splitIdAndName(entry: string): [id: string, name: string] {
+  const space = entry.indexOf(' ');
+  return [entry.slice(0, space), entry.slice(space + 1)];
 }
 
 /**

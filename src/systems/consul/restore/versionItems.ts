@@ -1,3 +1,4 @@
+import { messageOf, throwIfCancelled } from '../../../core/errors';
 import type { RestorePlanItem } from '../../../core/model/plan';
 import {
   applicableLines,
@@ -9,6 +10,8 @@ import {
 import type { SnapshotReport } from '../../../core/ports';
 import type { PlanCode } from '../../../core/model/planCodes';
 import { compareVersions } from '../../shared/raft/versions';
+import type { ConsulClient } from '../api/client';
+import { listFact } from '../snapshot/report';
 import {
   isEnterpriseType,
   isEnterpriseVersion,
@@ -22,24 +25,61 @@ export interface Versions {
   target: string | undefined;
   /** The version that made the backup. An imported snapshot does not state it. */
   madeBy?: string | undefined;
+  /** From `readRefusedKinds`. */
+  refusedKinds?: readonly string[] | undefined;
+  /** No server that made the backup belongs to the cluster. */
+  isOtherCluster?: boolean;
   /** The codes of the blockers that the user has accepted. */
   accept?: readonly string[] | undefined;
 }
 
 const SAME_VERSION = 'Consul supports a restore between servers of one version.';
+const NO_VERSION = 'The token lacks agent = "read", which shows the version.';
 const RISK = 'A server that fails to read a snapshot stops, and may not start again.';
+
+/**
+ * Asks the cluster which kinds of the snapshot's configuration entries it does not know. Such an entry stops a server
+ * that loads it (hashicorp/consul agent/structs/config_entry.go, MakeConfigEntry).
+ */
+export async function readRefusedKinds(
+  client: ConsulClient,
+  { facts }: SnapshotReport,
+  versions: Versions,
+  signal: AbortSignal,
+): Promise<string[]> {
+  if (isSameOrNewer(versions)) return [];
+  const refused: string[] = [];
+  for (const kind of listFact(facts, 'configKinds')) {
+    const request = { purpose: 'list its configuration entries', query: { stale: '' }, signal };
+    await client
+      .count(`/v1/config/${encodeURIComponent(kind)}`, request)
+      .catch((error: unknown) => {
+        throwIfCancelled(signal);
+        if (!/invalid config entry kind/i.test(messageOf(error))) throw error;
+        refused.push(kind);
+      });
+  }
+  return refused;
+}
 
 /**
  * Returns the lines on whether the cluster can read the snapshot. Our table of record types ages, so it never blocks the
  * version that made the backup, and the user can overrule it.
  */
 export function versionItems(content: SnapshotReport, versions: Versions): RestorePlanItem[] {
-  const { target, madeBy, accept = [] } = versions;
+  const { target, madeBy, refusedKinds = [], isOtherCluster, accept = [] } = versions;
   const names = content.stats?.map(({ name }) => name) ?? [];
   const doubted = names.filter((name) => isDoubted(name, versions));
   const enterprise = doubted.filter(isEnterpriseType);
   const others = doubted.filter((name) => !isEnterpriseType(name));
   const reasons = [
+    // A newer version can also change the fields of a known record.
+    madeBy !== undefined &&
+      (target === undefined
+        ? isOtherCluster === true && `The cluster may be older than the backup. ${NO_VERSION}`
+        : compareVersions(madeBy, target) > 0 && 'A newer version made the backup.'),
+    refusedKinds.length > 0 &&
+      `The cluster does not know configuration entries of the kinds ${refusedKinds.join(', ')}.`,
     others.length > 0 && `The backup has records of the types ${others.join(', ')}.`,
     !isSameOrNewer(versions) && content.notUnderstood,
   ].filter((reason) => typeof reason === 'string');
@@ -50,7 +90,7 @@ export function versionItems(content: SnapshotReport, versions: Versions): Resto
       warning(
         'consul.version',
         "The cluster's version is not known",
-        `The token lacks agent = "read". ${SAME_VERSION}`,
+        `${NO_VERSION} ${SAME_VERSION}`,
       ),
     enterprise.length > 0 &&
       acceptable(

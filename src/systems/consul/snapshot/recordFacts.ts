@@ -212,7 +212,9 @@ export class RecordFacts implements RecordSink {
     const enterprise = names.filter(isEnterpriseType);
     const unknown = names.filter((name) => recordTypeByName(name) === undefined);
     const { endlessSessions } = this.small;
-    const locks = this.locks.filter((lock) => endlessSessions.has(lock.split(' ', 1)[0] ?? ''));
+    const isEndless = (lock: string) => endlessSessions.has(lock.split(' ', 1)[0] ?? '');
+    const locks = this.locks.filter(isEndless);
+    const expiringLocks = this.locks.filter((lock) => !isEndless(lock));
     return {
       recordTypes: names,
       ...(enterprise.length > 0 && { enterpriseTypes: enterprise }),
@@ -221,6 +223,7 @@ export class RecordFacts implements RecordSink {
       ...(this.nodeIds.length > 0 && { nodeIds: this.nodeIds }),
       ...(this.agentServices.size > 0 && { agentServices: [...this.agentServices] }),
       ...(locks.length > 0 && { endlessLocks: locks }),
+      ...(expiringLocks.length > 0 && { expiringLocks }),
       aclTokens: this.counts[17] as number,
       ...(this.hasVirtualIpsWithoutPeer && { hasVirtualIpsWithoutPeer: true }),
       ...this.refused.facts(),

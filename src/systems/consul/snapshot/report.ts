@@ -36,8 +36,8 @@ export function snapshotRemarks({
       title: `Login methods are missing in the snapshot: ${truncatedListText(methods)}`,
       // hashicorp/consul#9784, fixed by #10025.
       detail:
-        'Its binding rules name them. Consul before 1.8.10 and 1.9.5 saves only one method of each type. ' +
-        `Save the others by hand: consul acl auth-method read -name ${methods[0] ?? ''} -format json.`,
+        'Its binding rules name them, but Consul before 1.8.10 and 1.9.5 saves only one method. ' +
+        'A restore keeps those that the cluster still has. Create the others again.',
     });
   }
   const tokens = facts['aclTokensWithoutAccessor'];

@@ -1,3 +1,4 @@
+import { decodeMsgpack } from '../../shared/raft/msgpack';
 import { fieldTable, type FieldTable, type ValueKind } from '../../shared/raft/recordSink';
 
 const MAX_NAMES = 100_000;
@@ -20,21 +21,26 @@ const FIELDS: Readonly<Record<number, readonly string[]>> = {
   13: ['ID', 'Active', 'ExternalTrustDomain'],
   15: ['ClusterID', 'Provider'],
   17: ['AccessorID'],
+  22: ['Kind'],
   25: ['AuthMethod'],
   27: ['Name', 'Type'],
 };
 const NAMES = [...new Set(Object.values(FIELDS).flat())];
 const FIRST_FIELD_ID = 100;
+/** A configuration entry is a byte string that begins with its kind (structs/config_entry.go, MarshalBinary). */
+const ENTRY_HEAD = 99;
+const MAX_KINDS = 100;
 const TABLES = Object.entries(FIELDS).reduce<(FieldTable | undefined)[]>(
   (tables, [type, names]) => {
     const numbers = names.map((name) => [name, FIRST_FIELD_ID + NAMES.indexOf(name)]);
-    tables[Number(type)] = fieldTable(Object.fromEntries(numbers) as Record<string, number>);
+    const table = fieldTable(Object.fromEntries(numbers) as Record<string, number>);
+    tables[Number(type)] = type === '22' ? { ...table, head: ENTRY_HEAD } : table;
     return tables;
   },
   [],
 );
 
-/** Collects facts from the record types of which a cluster has few: sessions, the CA and ACLs. */
+/** Collects facts from the record types of which a cluster has few: sessions, the CA, configuration and ACLs. */
 export class SmallRecords {
   private currentFields: Record<string, string> = {};
   private clusterId = '';
@@ -49,12 +55,14 @@ export class SmallRecords {
   private readonly referencedMethods = new Set<string>();
   private readonly methods = new Set<string>();
   private readonly methodTypes = new Set<string>();
+  private readonly configKinds = new Set<string>();
 
   fieldsOf(type: number): FieldTable | undefined {
     return type < 0 ? undefined : TABLES[type];
   }
 
   raw(field: number, buffer: Buffer, start: number, end: number): void {
+    if (field === ENTRY_HEAD) this.currentFields['Kind'] = leadingText(buffer.subarray(start, end));
     const name = NAMES[field - FIRST_FIELD_ID];
     if (name !== undefined) this.currentFields[name] = truncatedName(buffer, start, end);
   }
@@ -88,6 +96,10 @@ export class SmallRecords {
         if ((fields['AccessorID'] ?? '') === '') this.withoutAccessor++;
         pushIfRoom(this.accessors, fields['AccessorID'], MAX_LISTED);
         return;
+      case 22:
+        if (fields['Kind'] && this.configKinds.size < MAX_KINDS)
+          this.configKinds.add(fields['Kind']);
+        return;
       case 25:
         if (fields['AuthMethod'] !== undefined && this.referencedMethods.size < MAX_LISTED)
           this.referencedMethods.add(fields['AuthMethod']);
@@ -113,10 +125,21 @@ export class SmallRecords {
       ...(this.activeRoot !== '' && { caActiveRoot: this.activeRoot }),
       ...(this.accessors.length > 0 && { aclTokenAccessors: this.accessors }),
       ...(this.withoutAccessor > 0 && { aclTokensWithoutAccessor: this.withoutAccessor }),
+      ...(this.configKinds.size > 0 && { configKinds: [...this.configKinds] }),
       ...(this.methods.size > 0 && { authMethods: [...this.methods] }),
       ...(this.methodTypes.size > 0 && { authMethodTypes: [...this.methodTypes] }),
       ...(missing.length > 0 && { missingAuthMethods: missing.sort() }),
     };
+  }
+}
+
+/** Returns an empty text for any other encoding, which must not make a snapshot unreadable. */
+function leadingText(head: Buffer): string {
+  try {
+    const { value } = decodeMsgpack(head);
+    return Buffer.isBuffer(value) ? value.toString() : '';
+  } catch {
+    return '';
   }
 }
 

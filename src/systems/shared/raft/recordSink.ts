@@ -3,6 +3,8 @@ export interface FieldTable {
   names: readonly { name: Buffer; id: number }[];
   /** Fields with a map whose fields are extracted too, one level deep. */
   nested?: ReadonlyMap<number, FieldTable>;
+  /** If the record is a byte string instead of a map, its first bytes are delivered with this ID. */
+  head?: number;
 }
 
 /** @param nested tables for the fields that contain a map */

@@ -6,6 +6,8 @@ import type { StateWalker } from './stateReader';
 const MAX_DEPTH = 64;
 /** Captured texts are names or keys, and Raft itself rejects larger entries. */
 const MAX_CAPTURE_BYTES = 1024 * 1024;
+/** See `FieldTable.head`. */
+const HEAD_BYTES = 128;
 
 /** The value of `type` while reading the header, which has no type byte. */
 const HEADER = -1;
@@ -87,7 +89,7 @@ export class RecordWalker implements StateWalker {
   private resumeValue(buffer: Buffer, at: number, end: number, offset: number): number {
     const n = Math.min(this.pendingBytes, end - at);
     if (this.captured !== undefined) {
-      buffer.copy(this.captured, this.captured.length - this.pendingBytes, at, at + n);
+      buffer.copy(this.captured, this.length - this.pendingBytes, at, at + n);
     }
     this.pendingBytes -= n;
     if (this.pendingBytes > 0) return end;
@@ -134,7 +136,7 @@ export class RecordWalker implements StateWalker {
     const { tag, length } = this;
     switch (FORMS[tag]) {
       case RAW: {
-        const wanted = this.table !== undefined && this.wantsText();
+        const wanted = this.table === undefined ? this.headId() !== undefined : this.wantsText();
         return this.readPayload(length, wanted, buffer, at, end, offset);
       }
       case MAP:
@@ -174,9 +176,10 @@ export class RecordWalker implements StateWalker {
     }
     this.pendingBytes = length;
     if (wanted) {
-      if (length > MAX_CAPTURE_BYTES)
+      const bytes = this.depth === 0 ? Math.min(length, HEAD_BYTES) : length;
+      if (bytes > MAX_CAPTURE_BYTES)
         throw this.badRecordError('has a name over 1 MB long', at + offset);
-      this.captured = Buffer.allocUnsafe(length);
+      this.captured = Buffer.allocUnsafe(bytes);
     }
     return at;
   }
@@ -240,11 +243,17 @@ export class RecordWalker implements StateWalker {
     return this.isMap[top] === 1 && ((this.remainingValues[top] as number) & 1) === 0;
   }
 
+  private headId(): number | undefined {
+    return this.depth === 0 ? this.tables[0]?.head : undefined;
+  }
+
   private wantsText(): boolean {
     return this.atKey() || this.fields[this.depth] !== 0;
   }
 
   private handleText(buffer: Buffer, start: number, end: number): void {
+    const head = this.headId();
+    if (head !== undefined) this.sink.raw(head, buffer, start, Math.min(end, start + HEAD_BYTES));
     const table = this.table;
     if (table === undefined) return;
     if (this.atKey()) {

@@ -75,6 +75,15 @@ describe('the versions in a Consul restore plan', () => {
     });
   }
 
+  it('block every backup of a newer version, and one that may be newer than other servers', () => {
+    for (const versions of [
+      { madeBy: '1.15.0', target: '1.14.9' },
+      { madeBy: '1.15.0', target: undefined, isOtherCluster: true },
+    ])
+      assert.deepEqual(blockers(withTypes('KVS'), versions), ['consul.unknownTypes']);
+    assert.deepEqual(blockers(withTypes('KVS'), { madeBy: '1.15.0', target: undefined }), []);
+  });
+
   it('trust the version that made the backup more than the table of types', () => {
     const same = { madeBy: '1.12.0', target: '1.12.0' };
     assert.deepEqual(blockers(withTypes('ACL', 'Peering', 'Unknown(64)'), same), []);
@@ -177,6 +186,11 @@ describe('the Consul part of a restore plan', () => {
       'tokens, and a cluster without ACLs',
       [report(), healthy, { ...manager, aclEnabled: false }, ca],
       { 'consul.tokensAsleep': 'warning' },
+    ],
+    [
+      'tokens, and another cluster without ACLs',
+      [report(), { ...healthy, serverIds: ['2'] }, { ...manager, aclEnabled: false }, ca],
+      { 'consul.tokensAsleep': 'blocker' },
     ],
     [
       'the CA of another cluster',

@@ -61,15 +61,6 @@ describe('the plan’s comparison of a snapshot with the cluster', () => {
     assert.equal(line('consul.nodeNames', facts, {}), undefined);
   });
 
-  it('names locks whose sessions have ended since', () => {
-    const facts = { endlessLocks: ['s1 app/leader', 's2 app/other'] };
-    const item = line('consul.locks', facts, { sessions: new Set(['s2']) });
-    assert.equal(item?.severity, 'warning');
-    assert.match(item.detail ?? '', /^app\/leader \(session s1\)\. .*session\/destroy\/s1/);
-    const both = { sessions: new Set(['s1', 's2']) };
-    assert.equal(line('consul.locks', facts, both), undefined);
-  });
-
   it('names services that no agent has any more', () => {
     const facts = { agentServices: ['web', 'webshop'] };
     const item = line('consul.servicesLeave', facts, { services: new Set(['web']) });

@@ -31,7 +31,7 @@ describe('the restore facts of a snapshot', () => {
     assert.deepEqual(facts['missingAuthMethods'], ['two']);
     const [remark, ...more] = snapshotRemarks({ facts });
     assert.ok(remark && more.length === 0);
-    assert.match(remarkText(remark), /missing in the snapshot: two\. .*auth-method read -name two/);
+    assert.match(remarkText(remark), /missing in the snapshot: two\. .*Create the others again/);
     assert.deepEqual(snapshotRemarks({ facts: await factsOf([rule('one'), method('one')]) }), []);
   });
 
@@ -58,6 +58,7 @@ describe('the restore facts of a snapshot', () => {
       kv('d', ''),
     ]);
     assert.deepEqual(facts['endlessLocks'], ['s1 a b']);
+    assert.deepEqual(facts['expiringLocks'], ['s2 c']);
   });
 
   it('distinguish services of agents from manually registered ones', async () => {
