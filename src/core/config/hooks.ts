@@ -81,7 +81,7 @@ const webhookFields = {
     .enum(['json', 'slack', 'ntfy'])
     .optional()
     .describe(
-      'Format of the request. "slack" also suits Mattermost, Rocket.Chat and Discord. Default: json.',
+      'Format of the request. "slack" also suits Teams, Mattermost, Rocket.Chat and Discord. Default: json.',
     ),
   token: secretReferenceSchema
     .optional()

@@ -31,7 +31,7 @@ export const RECIPIENT_TYPES: readonly RecipientType[] = [
   {
     icon: 'comment-discussion',
     label: 'Slack',
-    description: 'also Discord, Mattermost or Rocket.Chat',
+    description: 'also Teams, Discord, Mattermost or Rocket.Chat',
     async ask(questions) {
       const prompt = 'Enter the address of an incoming webhook';
       return { webhook: await askAddress(questions, 'slack', prompt), format: 'slack' };

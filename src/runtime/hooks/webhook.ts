@@ -54,7 +54,7 @@ export async function callWebhook(
   signal: AbortSignal,
 ): Promise<void> {
   const url = parseWebhookUrl(address);
-  const { body, contentType, headers } = webhookContent(event, format);
+  const { body, contentType, headers } = webhookContent(event, format, url.hostname);
   const authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
   const settings = webhookSettings(
     isHeartbeat ? 'heartbeat' : 'webhook',

@@ -13,11 +13,21 @@ export interface WebhookContent {
   headers?: Record<string, string>;
 }
 
+/** The hosts of Power Automate, which runs the workflows of Teams, and of Azure Logic Apps, which did before. */
+const WORKFLOW_HOST =
+  /(^|\.)(logic\.azure\.(com|us|cn)|api\.(powerplatform|powerautomate)\.com|powerplatform\.microsoft\.us)$/;
+
 /** Returns what a webhook gets for an event. The formats are a documented interface (docs/reference/events.md). */
-export function webhookContent(event: AgentEvent, format: Webhook['format']): WebhookContent {
+export function webhookContent(
+  event: AgentEvent,
+  format: Webhook['format'],
+  hostname = '',
+): WebhookContent {
   if (format === 'ntfy') return ntfyContent(event);
   const data = format === 'slack' ? slackMessage(event) : jsonMessage(event);
-  return { body: JSON.stringify(data), contentType: 'application/json' };
+  // A workflow that a user has built on these hosts may read the other fields.
+  const card = WORKFLOW_HOST.test(hostname) && teamsMessage(event);
+  return { body: JSON.stringify({ ...data, ...card }), contentType: 'application/json' };
 }
 
 function jsonMessage(event: AgentEvent) {
@@ -100,6 +110,30 @@ export function mailContent(event: AgentEvent): { subject: string; text: string 
 function slackMessage(event: AgentEvent) {
   const text = `\`${event.cluster}\`: ${titleOf(event)}\n${chatBlock(readableText(event))}`;
   return { text, unfurl_links: false, unfurl_media: false };
+}
+
+/**
+ * A workflow of Teams accepts any body, but shows only the Adaptive Cards in `attachments`. Unlike a TextBlock, a TextRun
+ * has no Markdown, so text from outside can't add a link.
+ */
+function teamsMessage(event: AgentEvent) {
+  const paragraph = (text: string, style?: object) => ({
+    type: 'RichTextBlock',
+    inlines: [{ type: 'TextRun', text, ...style }],
+  });
+  const content = {
+    $schema: 'http://adaptivecards.io/schemas/adaptive-card.json',
+    type: 'AdaptiveCard',
+    version: '1.2',
+    body: [
+      paragraph(`${event.cluster}: ${titleOf(event)}`, { weight: 'Bolder' }),
+      ...readableText(event)
+        .split('\n')
+        .map((line) => paragraph(line)),
+    ],
+  };
+  const contentType = 'application/vnd.microsoft.card.adaptive';
+  return { type: 'message', attachments: [{ contentType, contentUrl: null, content }] };
 }
 
 /** Follows https://docs.ntfy.sh/publish/. The first tag is shown as an emoji. */

@@ -14,6 +14,7 @@ import { isClusterBackupError, toErrorInfo } from '../../../../../src/core/error
 import { VERSION } from '../../../../../src/core/version';
 import { event, memoryLog } from '../../../../unit/runtime/unattended/fixtures';
 import { startProxy } from '../../../../support/httpProxy';
+import { webhookContent } from '../../../../../src/runtime/hooks/webhookFormats';
 
 const never = new AbortController().signal;
 
@@ -100,6 +101,27 @@ describe('hooks and notifications', function () {
       for (const end of ['', '/', '/slack']) {
         const url = new URL(`https://discord.com/api/webhooks/1/a${end}?thread_id=2`);
         assert.equal(requestPath(url, 'slack'), '/api/webhooks/1/a/slack?thread_id=2');
+      }
+    });
+
+    it('adds a card for a workflow of Teams, and for no other host', () => {
+      const sent = { ...event(), text: 'It failed: [a](https://b)' };
+      for (const format of [undefined, 'slack'] as const) {
+        const bodyFor = (host: string) =>
+          JSON.parse(webhookContent(sent, format, host).body) as Record<string, unknown>;
+        const usual = bodyFor('logic.azure.com.example.com');
+        assert.equal(usual['attachments'], undefined);
+        for (const host of [
+          'prod-1.westus.logic.azure.com',
+          'a.b.environment.api.powerplatform.com',
+        ]) {
+          const { type, attachments, ...others } = bodyFor(host);
+          assert.deepEqual([type, others], ['message', usual]);
+          assert.match(
+            JSON.stringify(attachments),
+            /^\[\{"contentType":"application\/vnd\.microsoft\.card\.adaptive".*"type":"AdaptiveCard".*"TextRun","text":"It failed: \[a\]/,
+          );
+        }
       }
     });
 
