@@ -9,11 +9,11 @@ import { EXIT } from '../cliErrors';
 import type { PreparedAgent } from './prepareAgent';
 
 /** The problems that do not mean that work has failed. */
-const WARNINGS: ReadonlySet<string> = new Set(['missed', 'incomplete', 'verdictWorse']);
+const AT_RISK: ReadonlySet<string> = new Set(['missed', 'incomplete', 'verdictWorse']);
 
 /**
  * Does the work that is due and returns, for external schedulers such as cron. A problem is notified once, but
- * shown for as long as it lasts. If the worst is an incomplete backup, the command exits with `EXIT.incomplete`.
+ * shown for as long as it lasts. If the worst is one of `AT_RISK`, the command exits with `EXIT.incomplete`.
  *
  * @throws `agent.runsFailed` if any due work was not done or a verification found a damaged backup, or if backups have
  *   vanished, or a notification is not delivered; `agent.noClusters`; `core.cancelled`; the error of a configuration
@@ -55,9 +55,9 @@ export async function runOnce(
           : text,
     })),
   );
-  for (const { kind, text, isLogged } of open) if (WARNINGS.has(kind) && !isLogged) log.warn(text);
+  for (const { kind, text, isLogged } of open) if (AT_RISK.has(kind) && !isLogged) log.warn(text);
   const failed = open
-    .filter(({ kind }) => !WARNINGS.has(kind))
+    .filter(({ kind }) => !AT_RISK.has(kind))
     .map(({ text, next }) => (next ? `${text} ${next}` : text));
   const problems = [...failed, ...skippedWorkMessages(state), ...(hooks.undelivered?.() ?? [])];
   if (problems.length > 0) {
@@ -65,8 +65,8 @@ export async function runOnce(
       message: ['Some of the due tasks failed.', ...problems].join(' '),
     });
   }
-  if (open.some(({ kind }) => kind === 'incomplete')) cli.outcome.exit = EXIT.incomplete;
-  else if (open.length === 0) log.info('All due tasks are done.');
+  if (open.length > 0) cli.outcome.exit = EXIT.incomplete;
+  else log.info('All due tasks are done.');
 }
 
 /**

@@ -42,7 +42,7 @@ ${sections(program, help, 'cluster-backup').join('\n\n')}
 | --- | --- |
 ${exitCodes.join('\n')}
 
-\`agent --once\` exits with 1 while due work fails, a backup is damaged or missing, a notification is not delivered, or there is no cluster. It exits with 4 if the last scheduled backup is incomplete.
+\`agent --once\` exits with 1 while due work fails, a backup is damaged or missing, a notification is not delivered, or there is no cluster. It exits with 4 if the last scheduled backup is incomplete or overdue, or the verdict got worse.
 
 ## Old names
 

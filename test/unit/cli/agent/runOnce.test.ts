@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Cli } from '../../../../src/cli/cli';
 import { runOnce } from '../../../../src/cli/agent/runOnce';
+import type { MemoryEntry, MemoryStore } from '../../../../src/core/agent/clusterMemory';
 import { configErrors } from '../../../../src/core/config/configErrors';
 import type { ClusterConfig } from '../../../../src/core/config/parse';
 import { toErrorInfo } from '../../../../src/core/errors';
@@ -28,7 +29,7 @@ describe('agent --once', () => {
     };
   });
 
-  const run = async () => {
+  const run = async (memory?: MemoryStore) => {
     const log = memoryLog();
     const told = () => Promise.resolve();
     const ended = runOnce(
@@ -36,6 +37,7 @@ describe('agent --once', () => {
         deps: () => ({
           work: world.work,
           hooks: { before: told, after: told, notice: told },
+          memory,
           clock: world.clock,
           log,
           random: () => 0,
@@ -80,6 +82,24 @@ describe('agent --once', () => {
       /"one" have vanished.*repair one --acknowledge/,
     );
     assert.equal(world.of('one').length, 2);
+  });
+
+  it('exits with 4 while the verdict is worse than before', async () => {
+    const safety = madeAt('2026-11-22T09:00:00Z', { safety: true });
+    const entries = new Map<string, MemoryEntry>([
+      ['knownVerdict', { type: 'verdict', state: 'restorable' }],
+    ]);
+    const ignore = () => Promise.resolve();
+    const memory = {
+      read: () => Promise.resolve(new Map(entries)),
+      write: ignore,
+      keepOnly: ignore,
+    };
+    world.work.backups = () => Promise.resolve(listOf([safety]));
+    const { error, log } = await run(memory);
+    assert.equal(error, undefined);
+    assert.match(log, /got worse/);
+    assert.equal(cli.outcome.exit, 4);
   });
 
   it('exits with 4 if the worst result is an incomplete backup', async () => {
