@@ -20,6 +20,7 @@ import { startMetricsServer } from './server';
 import { counted } from '../../text/figures';
 import { runReadinessChecks, testIfDue } from './selfTest';
 import { ReadinessMonitor } from './readiness';
+import { keepSendingRequestedTests } from './requestedTests';
 
 /** How often the configuration file is polled for changes. */
 const CONFIG_POLL_MS = 2_000;
@@ -90,6 +91,7 @@ export async function runAgent(
     readiness.refresh();
   });
   watchFile(file, { interval: CONFIG_POLL_MS, persistent: false }, wake);
+  const stopSendingTests = await keepSendingRequestedTests(cli);
   try {
     log.info(`The agent of Cluster Backup ${VERSION} uses ${file}.`);
     if (server) log.info(`Metrics and health: http://${listenAddressText(server.address)}`);
@@ -106,6 +108,7 @@ export async function runAgent(
     return signal.aborted ? undefined : successor;
   } finally {
     readiness.stop();
+    stopSendingTests();
     unwatchFile(file, wake);
     removeHangUpListener();
     await server?.close();

@@ -62,6 +62,8 @@ async function runThisRelease(
 ): Promise<RunnableRelease | undefined> {
   const { prepareAgent } = await import('./prepareAgent');
   if (isOnce === true) {
+    // This run was started only for that.
+    if (await (await import('./requestedTests')).sendRequestedTest(given)) return undefined;
     const prepared = await prepareAgent(given);
     await (await import('./selfTest')).testIfDue(given, 'once');
     await (await import('./runOnce')).runOnce(prepared, given, state.problem);

@@ -13,6 +13,7 @@ import type { ClusterMemory } from './clusterMemory';
 import type { ClusterNotice, OpenProblems } from './openProblems';
 import type { AgentEvent } from './ports';
 import { LASTING } from '../protection/reasons';
+import { MANUAL_BACKUP } from './manualBackupNotifier';
 
 export type Failure = Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 
@@ -50,6 +51,8 @@ export class ClusterNotifier {
       isUsedUp && !this.isOnce ? 'The next attempt is the next scheduled backup.' : this.retryText;
     const text = `The scheduled backup of "${this.name}" failed: ${error.message} ${then}`;
     this.workFailed('backup', { kind: 'failed', text, schedule, error });
+    // From now on it is one problem, with one notification of its end.
+    if (this.problems.get('backup') !== undefined) this.problems.forget(MANUAL_BACKUP);
   }
 
   missed(schedule: string, since: Date): void {

@@ -22,6 +22,7 @@ import type { AgentCluster, AgentClusterState, AgentEvent, AgentDependencies } f
 import { ClusterProblem } from './clusterProblem';
 import { StallGuard } from './stallGuard';
 import { VerdictTracker, withVerdict } from './verdictTracker';
+import { MANUAL_BACKUP, ManualBackupNotifier } from './manualBackupNotifier';
 
 /** The minimum time between two turns, which prevents a busy loop. */
 const MIN_TURN_GAP_MS = 100;
@@ -198,7 +199,7 @@ export class ClusterRunner {
       ...defined({ next }),
       pruned: this.prunes.removed,
       openProblems: this.openProblems.all
-        .filter(([key]) => key !== CLOCK_JUMP)
+        .filter(([key]) => key !== CLOCK_JUMP && key !== MANUAL_BACKUP)
         .map(([, { kind, text, next }]) => ({ kind, text, next })),
       verdict: this.verdict.report,
       ...backupMetricsOf(this.cluster, this.backups, this.deps.clock.now(), {
@@ -254,6 +255,7 @@ export class ClusterRunner {
       this.notices.notVerifying();
     this.notices.lossesListed(list);
     this.notices.backupsListed(this.backups);
+    new ManualBackupNotifier(this.cluster.name, this.openProblems).backupsListed(this.backups);
     this.copies.backupsListed(this.now());
     this.detectOtherBackup();
     for (const found of (await this.deps.work.takeCopyDefects?.(this.cluster)) ?? [])

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { advise, commandPart, fixedBy } from '../../core/advice';
+import { advise, commandPart, fixedBy, nextStep, perCaller } from '../../core/advice';
 import { HEARTBEAT_TIMES_ADVICE, MAIL_CA_ADVICE } from '../../core/agent/recipientAdvice';
 import { configErrors } from '../../core/config/configErrors';
 import { addRecipient } from '../../core/config/edit';
@@ -16,6 +16,8 @@ import {
   WEBHOOK_BINDING,
 } from '../../core/config/secrets';
 import { isCancellation, toErrorInfo } from '../../core/errors';
+import { SETUP_COMMAND } from '../../core/schedule/scheduleRunner';
+import type { NewRecipientResult } from '../../runtime/notifications/scheduleTests';
 import { truncatedListText } from '../../text/figures';
 import type { Choice } from '../dialog';
 import { RECIPIENT_TYPES, type RecipientType } from './askRecipient';
@@ -28,6 +30,11 @@ const CHANGE = 'Change Settings';
 const TRY_AGAIN = 'Try Again';
 const ENTER_CA = 'Enter CA File';
 const SKIP = 'Skip';
+const NOT_DELIVERED = 'The test was not delivered.';
+const VARIABLES_ADVICE = perCaller(
+  `The schedules have sent this test. To give them the variables of your shell, run "${SETUP_COMMAND}" again.`,
+  'The schedules have sent this test, with the variables from the time when you started them.',
+);
 
 /** A type, the recipient of another cluster, or neither to end the journey. */
 type RecipientChoice = Choice & Partial<RecipientType> & { hook?: Hook };
@@ -39,6 +46,8 @@ export interface NewRecipient {
   typed?: ReadonlyMap<SecretReference, string>;
   /** It is proposed because another cluster has it. */
   isShared?: boolean;
+  /** The schedules have sent its test. */
+  isTestedBySchedules?: boolean | undefined;
 }
 
 /**
@@ -78,8 +87,6 @@ export async function offerAlerts(caller: SetupCaller, cluster: ClusterConfig): 
     const step = fixedBy(advise`To change that, run ${commandPart('addRecipient', name)}.`);
     dialog.note([...gaps, dialog.nextStep(step)].join(' '), 'important');
   }
-  if (tellsSomebody(policy) && tried.length > 0 && !policy?.schedules?.length)
-    dialog.note(`Give ${name} a schedule, because manual backups tell nobody.`, 'important');
 }
 
 async function readClusters(caller: SetupCaller, { name, file }: ClusterConfig) {
@@ -188,25 +195,31 @@ function needsOf(hook: Hook, { name, file }: ClusterConfig): SecretNeed[] {
 async function sendTest(
   { dialog, machine, secrets: { stored } }: SetupCaller,
   config: ClusterConfig,
-  { hook, typed }: NewRecipient,
+  recipient: NewRecipient,
   ways: readonly string[],
 ): Promise<string> {
+  const { hook, typed = new Map<SecretReference, string>() } = recipient;
+  let result: NewRecipientResult;
   try {
     const secrets: { need: SecretNeed; value: string | undefined }[] = [];
     for (const need of needsOf(hook, config))
-      secrets.push({ need, value: typed?.get(need.reference) ?? (await stored(need)) });
-    await dialog.wait('Sending a test', (signal) =>
-      machine.call('testRecipient', { config, hook, secrets }, { signal }),
+      if (!typed.has(need.reference)) secrets.push({ need, value: await stored(need) });
+    const params = { config, hook, typed: [...typed], secrets };
+    result = await dialog.wait('Sending a test', (signal) =>
+      machine.call('testRecipient', params, { signal }),
     );
   } catch (error) {
     if (isCancellation(error)) throw error;
-    const info = toErrorInfo(error);
-    const needsCa = info.next === MAIL_CA_ADVICE && ways.includes(CHANGE);
-    return dialog.afterFailure(
-      'The test was not delivered.',
-      info,
-      needsCa ? [ENTER_CA, CHANGE, SKIP] : ways,
-    );
+    return dialog.afterFailure(NOT_DELIVERED, toErrorInfo(error), ways);
+  }
+  const { error, isBySchedules, note } = result;
+  recipient.isTestedBySchedules = isBySchedules;
+  if (note !== undefined) dialog.note(note, 'important');
+  if (error !== undefined) {
+    const needsCa = error.next === MAIL_CA_ADVICE && ways.includes(CHANGE);
+    const step = nextStep(isBySchedules ? advise`${error.next} ${VARIABLES_ADVICE}` : error.next);
+    const info = { ...error, ...step, category: 'failed' } as const;
+    return dialog.afterFailure(NOT_DELIVERED, info, needsCa ? [ENTER_CA, CHANGE, SKIP] : ways);
   }
   const replaces = 'heartbeat' in hook && config.policy?.heartbeat !== undefined;
   // A service also accepts a mistyped mailbox or topic.
@@ -224,13 +237,13 @@ async function sendTest(
 export async function storeRecipientSecrets(
   caller: SetupCaller,
   config: ClusterConfig,
-  { hook, typed }: NewRecipient,
+  { hook, typed, isTestedBySchedules }: NewRecipient,
 ): Promise<void> {
   for (const need of needsOf(hook, config)) {
     const value = typed?.get(need.reference);
     if (value === undefined || !('secret' in need.reference)) continue;
     await caller.secrets.store(need, value);
-    await giveToSchedules(caller, config, need.reference.secret, value);
+    await giveToSchedules(caller, config, need.reference.secret, value, isTestedBySchedules);
   }
 }
 

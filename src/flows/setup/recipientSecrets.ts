@@ -12,22 +12,29 @@ export async function isUsedBySchedules({ schedules }: SetupCaller, secret: stri
   return secretVariable(secret) in (await readAgentSecrets(userConfigFile));
 }
 
-/** Gives a new recipient's secret to the schedules, and warns if running ones may not read it. */
+/**
+ * Gives a new recipient's secret to the schedules, and warns if running ones may not read it.
+ *
+ * @param hasAnswered an agent of this user has sent the test, so it reads this user's stored secrets
+ */
 export async function giveToSchedules(
   { schedules, dialog, machine }: SetupCaller,
   cluster: ClusterConfig,
   secret: string,
   value: string,
+  hasAnswered = false,
 ): Promise<void> {
   if (schedules === undefined) return;
   const { userConfigFile, program, isOnlyStore } = await schedules();
   const variable = secretVariable(secret);
   const findAgent = () => findInstalledAgent(cluster.file, { userConfigFile, env: process.env });
-  if (isOnlyStore || (await findAgent()) !== undefined) {
-    await storeAgentSecrets(userConfigFile, () => Promise.resolve({ [variable]: value }));
+  if (isOnlyStore || hasAnswered || (await findAgent()) !== undefined) {
+    const added = () => Promise.resolve({ [variable]: value });
+    await storeAgentSecrets(userConfigFile, added, hasAnswered ? cluster.file : undefined);
     restartServiceWhenIdle(program);
     dialog.note(`Stored ${variable} for the schedules, in a private file.`);
   }
+  if (hasAnswered) return;
   const agent = await findAgent();
   const mayLack = agent
     ? !agent.secrets.has(variable)

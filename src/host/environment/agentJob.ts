@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { readSmallText } from '../fs/smallFile';
 import { PROGRAM_FOLDER } from './userFolders';
@@ -24,6 +24,21 @@ export function jobFileOf(config: string, home: string): string {
 
 /** Has the output of the last run. */
 export const jobLogOf = (jobFile: string): string => `${jobFile}.log`;
+
+/** That of the user's desktop, whose jobs get the SSH agent and the keychain. */
+export const launchdDomain = (): string => `gui/${process.getuid?.()}`;
+export const launchdServiceOf = (jobFile: string): string =>
+  `${launchdDomain()}/${basename(jobFile)}`;
+
+export const windowsProgram = (name: string): string =>
+  join(process.env['SystemRoot'] ?? 'C:\\Windows', 'System32', name);
+
+/** The command that lets the scheduler start a job now, unless it is running. */
+export function jobStartCommand(jobFile: string): [program: string, args: string[]] {
+  return process.platform === 'win32'
+    ? [windowsProgram('schtasks.exe'), ['/run', '/tn', basename(jobFile)]]
+    : ['launchctl', ['kickstart', launchdServiceOf(jobFile)]];
+}
 
 export async function readJob(jobFile: string): Promise<AgentJob> {
   return jobSchema.parse(JSON.parse(await readSmallText(jobFile)));

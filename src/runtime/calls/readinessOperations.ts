@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type UnopenedBackup, withUnopened } from '../../core/backups/observations';
 import type { Hook } from '../../core/config/hooks';
 import type { ClusterConfig } from '../../core/config/parse';
-import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
+import type { SecretLookup, SecretNeed, SecretReference } from '../../core/config/secrets';
 import type { RunContext } from '../../core/ports';
 import { type RecoverySheetCluster, recoverySheetCluster } from '../../core/recovery/recoverySheet';
 import { storageAddressesOf } from '../../core/recovery/repositorySteps';
@@ -12,6 +12,7 @@ import { type VerdictSources, judgedCluster } from '../cluster/verdictSources';
 import { userFolders } from '../../host/environment/userFolders';
 import { rememberSheet } from '../../host/state/printedSheets';
 import { describeCopyRemotes } from '../storage/copyRemotes';
+import type { ManualBackup } from '../notifications/manualBackup';
 import type { Runtime } from './runtime';
 import { createVerdictOperations } from './verdictOperations';
 
@@ -26,10 +27,20 @@ interface NotificationParams {
   secrets: { need: SecretNeed; value: string | undefined }[];
 }
 
+interface NewRecipientParams extends NotificationParams {
+  hook: Hook;
+  /** The secrets that are not stored yet. */
+  typed: [SecretReference, string][];
+}
+
 /** Operations that prepare for an emergency. They depend on the environment of the cluster's machine. */
 export function createReadinessOperations(runtime: Runtime) {
   const { env, state } = runtime.options;
   const { clusterBackups } = createVerdictOperations(runtime);
+  const senderOptions = (secrets: NotificationParams['secrets'], { log, signal }: RunContext) => {
+    const defaultBackupFolder = userFolders(env).backupFolder;
+    return { lookup: lookupIn(secrets), env, log, signal, defaultBackupFolder, state };
+  };
   return {
     async recoverySheetCluster({ config, sources, unopened }: SheetParams, context: RunContext) {
       const access = await describeCopyRemotes(storageAddressesOf(config), env);
@@ -53,17 +64,20 @@ export function createReadinessOperations(runtime: Runtime) {
     rememberSheet: ({ cluster }: { cluster: RecoverySheetCluster }, { clock }: RunContext) =>
       rememberSheet(state, [cluster], clock.now()),
 
-    async testRecipient(params: NotificationParams & { hook: Hook }, { log, signal }: RunContext) {
-      const { config, hook, secrets } = params;
-      const { testNewRecipient } = await import('../notifications/testNotifications');
-      await testNewRecipient(config, hook, { lookup: lookupIn(secrets), env, log, signal });
+    async testRecipient(params: NewRecipientParams, context: RunContext) {
+      const { config, hook, typed, secrets } = params;
+      const { testNewRecipientBySchedules } = await import('../notifications/scheduleTests');
+      return testNewRecipientBySchedules(config, hook, typed, senderOptions(secrets, context));
     },
 
-    async testNotifications({ config, secrets }: NotificationParams, { log, signal }: RunContext) {
-      const { testNotifications } = await import('../notifications/testNotifications');
-      const lookup = lookupIn(secrets);
-      const defaultBackupFolder = userFolders(env).backupFolder;
-      return testNotifications([config], { lookup, env, log, signal, defaultBackupFolder, state });
+    async testNotifications({ config, secrets }: NotificationParams, context: RunContext) {
+      const { testRecipientsBySchedules } = await import('../notifications/scheduleTests');
+      return testRecipientsBySchedules([config], senderOptions(secrets, context));
+    },
+
+    async notifyOfManualBackup(params: NotificationParams & ManualBackup, context: RunContext) {
+      const { notifyOfManualBackup } = await import('../notifications/manualBackup');
+      await notifyOfManualBackup(params, senderOptions(params.secrets, context));
     },
   };
 }

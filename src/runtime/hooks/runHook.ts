@@ -4,6 +4,7 @@ import type { AgentCluster, AgentEvent } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import { addressOf } from '../../core/config/hookName';
 import type { Hook } from '../../core/config/hooks';
+import type { ClusterConfig } from '../../core/config/parse';
 import { hookNeeds } from '../../core/config/secretNeeds';
 import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
 import type { Log } from '../../core/ports';
@@ -19,7 +20,9 @@ import { nextStepOf } from './webhookFormats';
 import type { Environment } from '../../core/util/environment';
 
 export interface RunHookOptions {
-  configuration: Pick<AgentConfiguration, 'find' | 'secretVariables'>;
+  configuration: Pick<AgentConfiguration, 'secretVariables'> & {
+    find(key: string): Pick<ClusterConfig, 'system' | 'file'> | undefined;
+  };
   /** As in `AgentWorkOptions`. */
   lookup: SecretLookup;
   env: Environment;

@@ -6,6 +6,7 @@ import { withLinkedSignal } from '../../core/util/linkedSignal';
 import { withTimeLimit } from '../../core/util/timeLimit';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { counted } from '../../text/figures';
+import type { AgentConfiguration } from '../setup/agentConfiguration';
 import { deliver, type Delivery, type DeliveryOptions } from './delivery';
 import { Outbox } from './outbox';
 import {
@@ -18,7 +19,10 @@ import {
 } from './recipients';
 import { type RecorderOptions, UndeliveredRecorder } from './undeliveredRecorder';
 
-export type NotificationOptions = DeliveryOptions & RecorderOptions;
+export type NotificationOptions = RecorderOptions &
+  Omit<DeliveryOptions, 'configuration'> & {
+    configuration: Pick<AgentConfiguration, 'find' | 'secretVariables'>;
+  };
 
 /** A little less than the minute after which the agent checks everything again. */
 const RESEND_MS = 50_000;

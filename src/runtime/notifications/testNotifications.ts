@@ -1,18 +1,17 @@
 import type { Failure } from '../../core/agent/clusterNotifier';
-import type { AgentCluster, AgentEvent } from '../../core/agent/ports';
+import type { AgentEvent } from '../../core/agent/ports';
 import { hookName } from '../../core/config/hookName';
 import type { Hook } from '../../core/config/hooks';
 import type { ClusterConfig } from '../../core/config/parse';
-import { referencedVariables } from '../../core/config/secrets';
 import { throwIfCancelled } from '../../core/errors';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import { defined } from '../../core/util/defined';
 import { counted, truncatedListText } from '../../text/figures';
 import { runHook } from '../hooks/runHook';
-import { createAgentConfiguration } from '../setup/agentConfiguration';
 import { type Delivery, sendEvent } from './delivery';
 import { type NotificationOptions, Notifications } from './notifications';
 import { distinct, type Recipient, recipientsOf } from './recipients';
+import { readAsAgent, type SenderOptions } from './readAsAgent';
 
 /** The result of a test for one recipient, in the `--json` output. Fields may be added, never changed. */
 export interface RecipientReport {
@@ -29,11 +28,6 @@ export interface RecipientReport {
   error?: Failure;
 }
 
-type TestOptions = Omit<NotificationOptions, 'configuration'> & { defaultBackupFolder: string };
-
-const ignore = () => undefined;
-const silentLog = { debug: ignore, info: ignore, warn: ignore, error: ignore };
-
 /**
  * Sends each recipient of these clusters its waiting notifications, then one test notification, which is never kept.
  *
@@ -41,21 +35,9 @@ const silentLog = { debug: ignore, info: ignore, warn: ignore, error: ignore };
  */
 export async function testNotifications(
   configs: readonly ClusterConfig[],
-  { defaultBackupFolder, ...rest }: TestOptions,
+  given: SenderOptions,
 ): Promise<RecipientReport[]> {
-  const files = [...new Set(configs.map(({ file }) => file))];
-  // The caller has already reported the problems of these files.
-  const configuration = createAgentConfiguration({
-    files: () => files,
-    defaultBackupFolder,
-    log: silentLog,
-  });
-  const withPolicy = await configuration.clusters();
-  const clusters = configs.map((config): AgentCluster => {
-    const key = policyKey(config);
-    return withPolicy.find((one) => one.key === key) ?? { key, name: config.name, policy: {} };
-  });
-  const options = { ...rest, configuration, keepsOthers: true };
+  const { clusters, options } = await readAsAgent(configs, given);
   const notifications = new Notifications(options);
   for (const cluster of clusters) await notifications.cleanUp(cluster);
   const all = clusters.flatMap((cluster) => distinct(recipientsOf(cluster)));
@@ -114,11 +96,12 @@ export function testEvent(clusters: readonly string[]): AgentEvent {
 
 /** Sends a test to a recipient that is not in the configuration yet. @throws as `runHook` */
 export function testNewRecipient(
-  config: ClusterConfig,
+  config: Pick<ClusterConfig, 'name' | 'system' | 'backupFolder' | 'file'>,
   hook: Hook,
-  options: Pick<TestOptions, 'lookup' | 'env' | 'log' | 'signal'>,
+  options: Pick<SenderOptions, 'lookup' | 'env' | 'log' | 'signal'>,
 ): Promise<void> {
-  const configuration = { find: () => config, secretVariables: () => referencedVariables(config) };
+  // Only commands get variables, and they are not added this way.
+  const configuration = { find: () => config, secretVariables: () => new Set<string>() };
   const cluster = { key: policyKey(config), name: config.name, policy: {} };
   const recipient = { cluster, hook, field: 'policy' };
   return runHook(

@@ -27,6 +27,8 @@ import { chooseUndecidedFolders } from '../clusters/chooseFolders';
 import { answerText, askQuestion } from '../commands/askQuestion';
 import { fitDialog } from '../ui/messages/dialog';
 import { FIX_BUTTONS } from '../ui/messages/fixButtons';
+import { withBackupAlerts } from '../../flows/backup/backupAlerts';
+import { alertSender } from './alertSender';
 
 /** A requested backup, before any question is asked. */
 export interface BackupRequest {
@@ -80,7 +82,12 @@ export async function askBackup(
   };
   const dialog = planDialog(services, request, companion, quick);
   const mode = impliedMode(entry.definition, entry.config.policy?.mode) ?? modes[0]?.id;
-  const confirmed = await confirmBackup(planner, dialog, { mode, ...request.choices });
+  const confirmed = await withBackupAlerts(
+    entry.config,
+    alertSender(services, entry),
+    () => confirmBackup(planner, dialog, { mode, ...request.choices }),
+    () => false,
+  );
   const { plan, consent: button = BACK_UP } = confirmed;
   const choices = defined(confirmed.choices);
   const title = backupTitleOf(request, choices.mode);

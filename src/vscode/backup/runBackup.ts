@@ -16,6 +16,8 @@ import { spanText } from '../../text/figures';
 import type { Ui } from '../ui/ui';
 import { prunableCluster, pruneDialog } from '../policy/applyRetention';
 import { type FinishedBackup, notifyBackupDone, notifyHostedBackupDone } from './notifyBackup';
+import { withBackupAlerts } from '../../flows/backup/backupAlerts';
+import { alertSender } from './alertSender';
 
 /** A backup that is ready to run. */
 export type BackupRun = ConfirmedBackup & Pick<FinishedBackup, 'companionButton'>;
@@ -24,7 +26,12 @@ export type BackupRun = ConfirmedBackup & Pick<FinishedBackup, 'companionButton'
 export async function runBackup(services: Services, run: BackupRun): Promise<void> {
   const { entry } = run;
   await approveBackup(services, run);
-  const { made, duration } = await makeTimedBackup(services, run);
+  const { made, duration } = await withBackupAlerts(
+    entry.config,
+    alertSender(services, entry),
+    () => makeTimedBackup(services, run),
+    () => true,
+  );
   void finishWalkthroughStep('backUp');
   if (made.backup === undefined) notifyHostedBackupDone(services, run, made.hosted, duration);
   else notifyBackupDone(services, run, made.backup, duration);

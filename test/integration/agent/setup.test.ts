@@ -77,8 +77,12 @@ describe('"agent setup" with a stand-in for crontab', function () {
     await reader.type(
       'AWS_SECRET_ACCESS_KEY=a-key cluster-backup agent secrets AWS_SECRET_ACCESS_KEY',
     );
-    await reader.type('cluster-backup manage notify');
+    // It tells the hook that the last failure is solved.
+    await reader.type(`rm seen; ${BACK_UP}`);
     assert.doesNotMatch(await readFile(inHome('seen'), 'utf8'), /^(PW|AWS_SECRET\w+)=/m);
+    // The agent's hooks get only the variables that the configuration does not use.
+    await reader.type('rm seen; cluster-backup manage notify');
+    assert.doesNotMatch(await readFile(inHome('seen'), 'utf8'), /^PW=/m);
   });
 
   it('does not use a file that others can read', async () => {

@@ -6,7 +6,7 @@ import { webhookContent } from '../../../src/runtime/hooks/webhookFormats';
 import { codeTable } from './markdown';
 
 const EVENTS: Record<EventKind, string> = {
-  failed: "A scheduled backup has failed, or the agent can't do its work",
+  failed: "A backup has failed, or the agent can't do its work",
   incomplete: 'A backup is incomplete',
   missed:
     'The newest backup is older than its schedule allows. Mail and chat get it only if `failed` has not said why',
@@ -36,7 +36,7 @@ const FIELDS = {
   next: 'What to do about it',
   since: 'If a problem is reported again: when it began',
   solves: 'With `recovered`: a list of the events of the solved problems',
-  schedule: "The schedule's interval, such as `1d`",
+  schedule: "The schedule's interval, such as `1d`, or `manual`",
   backupId: "The backup's ID",
   incomplete: 'A list of what the backup lacks',
   error: 'Has a [`code`](errors.md), `message` and `next`',
@@ -98,6 +98,8 @@ A webhook gets a \`POST\` request with a JSON object. Fields that do not apply a
 ${codeTable('Field', FIELDS)}
 
 Any 2xx status is a success, and redirects are not followed. A \`token\` is sent as \`Authorization: Bearer\`, and a user and password in the address as basic authentication. For your own CA, set \`NODE_EXTRA_CA_CERTS=FILE\`.
+
+A workflow of Microsoft Teams also gets \`type\` and \`attachments\`, with an Adaptive Card. It is recognized by its host, such as \`*.api.powerplatform.com\` or \`*.logic.azure.com\`.
 
 With the format \`ntfy\`, a problem has the priority \`high\`, or \`urgent\` if the cluster is not restorable.
 

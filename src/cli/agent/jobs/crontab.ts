@@ -1,20 +1,18 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { userInfo } from 'node:os';
 import { messageOf, throwIfCancelled } from '../../../core/errors';
 import { CRON_MINUTES_VARIABLE } from '../../../core/schedule/scheduleRunner';
 import { notKnownBecause, type ScheduleTest } from '../../../core/schedule/scheduleTest';
 import { succeeds, tryParse } from '../../../core/util/catchErrors';
 import type { Environment } from '../../../core/util/environment';
-import { homeFolder } from '../../../core/util/home';
 import { cronDaemonState, START_CRON } from '../../../host/environment/cronDaemon';
-import { parseVariables } from '../../../host/environment/assignments';
+import { spawnAsCron } from '../../../host/environment/scheduleRun';
 import { agentArguments } from '../../../host/environment/installedAgent';
 import { tryReadCrontab } from '../../../host/environment/schedulerFiles';
 import { installErrors } from '../../../runtime/program/errors';
 import { lastLinesOf } from '../../../servers/login';
 import { cronWord } from '../../../text/escape';
 import type { Cli } from '../../cli';
+import { EXIT } from '../../cliErrors';
 import { withFirstRun } from '../firstRun';
 import { recordStop } from '../recordStop';
 import { CRON_MINUTES, cronCommand, cronLine, type CronOptions } from '../units/cron';
@@ -84,22 +82,10 @@ async function readOtherLines(config: string, env: Environment): Promise<string>
   return lines.join('\n').replace(/[^\n]$/, '$&\n');
 }
 
-/** Follows crontab(5). Returns the end of the output if the command fails. */
+/** Returns the end of the output if the command fails. */
 async function runAsCron(command: string, linesAbove: string, signal: AbortSignal) {
   throwIfCancelled(signal);
-  const env = {
-    SHELL: '/bin/sh',
-    PATH: '/usr/bin:/bin',
-    HOME: homeFolder(),
-    LOGNAME: userInfo().username,
-    ...Object.fromEntries(parseVariables(linesAbove)),
-  };
-  const shell = spawn(env.SHELL, ['-c', command], {
-    env,
-    cwd: env.HOME,
-    detached: true,
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
+  const shell = spawnAsCron(command, linesAbove);
   let output = '';
   shell.stderr
     .setEncoding('utf8')
@@ -111,5 +97,8 @@ async function runAsCron(command: string, linesAbove: string, signal: AbortSigna
   throwIfCancelled(signal);
   // The agent's error repeats what it has logged before.
   const ending = output.split(/^Error: /m).at(-1) ?? '';
-  return shell.exitCode === 0 ? undefined : lastLinesOf(ending, 5);
+  // A cluster that is at risk does not mean that its schedules fail.
+  return shell.exitCode === EXIT.done || shell.exitCode === EXIT.incomplete
+    ? undefined
+    : lastLinesOf(ending, 5);
 }

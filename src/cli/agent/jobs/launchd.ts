@@ -6,19 +6,21 @@ import { homeFolder } from '../../../core/util/home';
 import { htmlText } from '../../../text/escape';
 import { type JobScheduler, runTool } from './scheduler';
 import type { Environment } from '../../../core/util/environment';
+import {
+  jobStartCommand,
+  launchdDomain,
+  launchdServiceOf,
+} from '../../../host/environment/agentJob';
 
 // Follows launchctl(1) and launchd.plist(5).
 
-/** That of the user's desktop, whose jobs get the SSH agent and the keychain. */
-const domain = () => `gui/${process.getuid?.()}`;
-const serviceOf = (jobFile: string) => `${domain()}/${basename(jobFile)}`;
 const plistOf = (jobFile: string) =>
   join(homeFolder(), 'Library/LaunchAgents', `${basename(jobFile)}.plist`);
 const isLoaded = (target: string, env: Environment) =>
   succeeds(runTool('launchctl', ['print', target], env));
 
 /** False also on a Mac at which the user is logged in only with ssh. */
-export const hasLaunchd = (env: Environment): Promise<boolean> => isLoaded(domain(), env);
+export const hasLaunchd = (env: Environment): Promise<boolean> => isLoaded(launchdDomain(), env);
 
 export const launchd: JobScheduler = {
   name: 'launchd',
@@ -26,16 +28,16 @@ export const launchd: JobScheduler = {
   restriction:
     'If only the schedules have this problem, macOS may deny them the local network or a folder: allow Node.js or VS Code under "Privacy & Security" in the system settings, or add a server.',
   async add(jobFile, launcher, env) {
-    const [plist, service] = [plistOf(jobFile), serviceOf(jobFile)];
+    const [plist, service] = [plistOf(jobFile), launchdServiceOf(jobFile)];
     await mkdir(dirname(plist), { recursive: true });
     await writeFileAtomic(plist, renderPlist(jobFile, launcher), { mode: 0o644 });
     await runTool('launchctl', ['enable', service], env);
     // Loading it again would cancel a running backup.
-    if (await isLoaded(service, env)) await runTool('launchctl', ['kickstart', service], env);
-    else await runTool('launchctl', ['bootstrap', domain(), plist], env);
+    if (await isLoaded(service, env)) await runTool(...jobStartCommand(jobFile), env);
+    else await runTool('launchctl', ['bootstrap', launchdDomain(), plist], env);
   },
   async remove(jobFile, env) {
-    const service = serviceOf(jobFile);
+    const service = launchdServiceOf(jobFile);
     await rm(plistOf(jobFile), { force: true });
     if (await isLoaded(service, env)) await runTool('launchctl', ['bootout', service], env);
   },

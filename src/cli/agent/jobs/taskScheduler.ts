@@ -1,17 +1,15 @@
-import { basename, dirname, join, relative } from 'node:path';
+import { basename, dirname, relative } from 'node:path';
 import { rm, writeFileAtomic } from '../../../host/fs/retryingFs';
 import { succeeds } from '../../../core/util/catchErrors';
 import { htmlText } from '../../../text/escape';
 import { type JobScheduler, runTool } from './scheduler';
 import type { Environment } from '../../../core/util/environment';
+import { jobStartCommand, windowsProgram } from '../../../host/environment/agentJob';
 
 // Follows Microsoft's "Task Scheduler Schema". The options of schtasks can't allow a task to run on battery.
 
-const systemProgram = (name: string) =>
-  join(process.env['SystemRoot'] ?? 'C:\\Windows', 'System32', name);
-
 const schtasks = (verb: string, jobFile: string, env: Environment, ...options: string[]) =>
-  runTool(systemProgram('schtasks.exe'), [verb, '/tn', basename(jobFile), ...options], env);
+  runTool(windowsProgram('schtasks.exe'), [verb, '/tn', basename(jobFile), ...options], env);
 
 export const taskScheduler: JobScheduler = {
   name: 'the Task Scheduler',
@@ -22,7 +20,7 @@ export const taskScheduler: JobScheduler = {
     const xml = `${jobFile}.xml`;
     await writeFileAtomic(xml, Buffer.from(`\ufeff${renderTask(jobFile, launcher)}`, 'utf16le'));
     await schtasks('/create', jobFile, env, '/xml', xml, '/f');
-    await schtasks('/run', jobFile, env);
+    await runTool(...jobStartCommand(jobFile), env);
   },
   async remove(jobFile, env) {
     if (await succeeds(schtasks('/query', jobFile, env)))
@@ -58,7 +56,7 @@ function renderTask(jobFile: string, launcher: string): string {
   </Settings>
   <Actions Context="Author">
     <Exec>
-      <Command>${htmlText(systemProgram('conhost.exe'))}</Command>
+      <Command>${htmlText(windowsProgram('conhost.exe'))}</Command>
       <Arguments>--headless cmd.exe /d /c .\\${basename(launcher)} agent run ${relative(folder, jobFile)}</Arguments>
       <WorkingDirectory>${htmlText(folder)}</WorkingDirectory>
     </Exec>

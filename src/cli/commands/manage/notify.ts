@@ -1,8 +1,5 @@
 import type { Command } from 'commander';
-import {
-  recipientReportText,
-  testNotifications,
-} from '../../../runtime/notifications/testNotifications';
+import { recipientReportText } from '../../../runtime/notifications/testNotifications';
 import { advise, commandPart } from '../../../core/advice';
 import { agentErrors } from '../../../core/agent/clusterProblem';
 import { counted } from '../../../text/figures';
@@ -10,6 +7,7 @@ import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { assertAllClustersValid, requireCluster } from '../../configuration';
 import { createSecretLookup } from '../../secrets';
+import { testRecipientsBySchedules } from '../../../runtime/notifications/scheduleTests';
 
 export function notifyCommand(program: Command, withCli: WithCli): void {
   program
@@ -32,7 +30,7 @@ export async function notify(cli: Cli, name: string | undefined): Promise<void> 
   const clusters =
     name === undefined ? configuration.clusters : [requireCluster(configuration, name)];
   const { backupFolder: defaultBackupFolder, state } = await cli.services.folders();
-  const results = await testNotifications(clusters, {
+  const results = await testRecipientsBySchedules(clusters, {
     // Like the agent, it never prompts: a typed secret would make the test pass where the agent fails.
     lookup: createSecretLookup(cli, false),
     env: terminal.env,

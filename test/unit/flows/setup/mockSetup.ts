@@ -71,7 +71,7 @@ export function mockSetup({ system, fields, answers, status, ...options }: MockS
       proposeRestic: () => undefined,
       resolveAddress: ({ address }: { address: string }) => address,
       testLocation: () => ({}),
-      testRecipient: () => undefined,
+      testRecipient: () => ({}),
       ...options.operations,
     }),
     timeZone: 'America/Los_Angeles',

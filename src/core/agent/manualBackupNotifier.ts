@@ -1,0 +1,34 @@
+import type { PolicyBackup } from '../backups/policyBackup';
+import type { Failure } from './clusterNotifier';
+import type { OpenProblems } from './openProblems';
+
+/** The key of the problem. It fails no run of the agent. */
+export const MANUAL_BACKUP = 'manual';
+
+/** Tells recipients of a failed manual backup. The next backup solves that, whoever makes it. */
+export class ManualBackupNotifier {
+  constructor(
+    private readonly name: string,
+    private readonly problems: OpenProblems,
+  ) {}
+
+  failed(error: Failure): void {
+    // The recipients know already that backups fail.
+    if (this.problems.get('backup') ?? this.problems.get('blocked')) return;
+    const text = `A manual backup of "${this.name}" failed: ${error.message}`;
+    this.problems.open(MANUAL_BACKUP, { kind: 'failed', text, schedule: 'manual', error });
+  }
+
+  succeeded(): void {
+    this.problems.solve([MANUAL_BACKUP], `Backups of "${this.name}" work again.`);
+  }
+
+  /** For the agent. A manual backup does not count, because its own process reports it. */
+  backupsListed(backups: readonly PolicyBackup[]): void {
+    const failedAt = this.problems.get(MANUAL_BACKUP)?.at ?? Infinity;
+    if (
+      backups.some(({ scheduled, failed, created }) => scheduled && !failed && created > failedAt)
+    )
+      this.succeeded();
+  }
+}
