@@ -54,7 +54,7 @@ describe('Data that a restore replaces under a Compose project', () => {
     await machine.up('shop', SHOP);
     data = await docker('volume inspect -f {{.Mountpoint}} shop_data');
     await exec(
-      'cd /data; mkdir -p app pg/base; touch pg/PG_VERSION pg/base/1; echo start > /log/lines',
+      'cd /data; mkdir -p app pg/base; touch pg/PG_VERSION pg/base/1 pg/pg_hba.conf; echo start > /log/lines',
     );
     await sqlite('pragma journal_mode=wal; create table t(n); insert into t values (1), (2), (3)');
     backup = await machine.site.backUp(machine.cluster());
@@ -83,14 +83,19 @@ describe('Data that a restore replaces under a Compose project', () => {
     });
   }
 
-  it("gets a warning for a part of a database server's folder, and stops nothing for a missing file", async () => {
-    await exec('rm /data/pg/base/1');
-    const warningsOf = async (path: string) =>
-      (await plan(only(path))).items.flatMap(({ severity, code }) =>
-        severity === 'info' ? [] : code,
-      );
-    assert.deepEqual(await warningsOf('pg/base/1'), ['core.databaseFiles']);
-    assert.deepEqual(await warningsOf('pg/'), []);
+  it("gets a server's settings back alone, but its data only with the whole volume", async () => {
+    await exec('rm /data/pg/base/1 /data/pg/pg_hba.conf');
+    const linesOf = async (choices: RestoreChoices) =>
+      (await plan(choices)).items.filter(({ severity }) => severity !== 'info');
+    assert.deepEqual(await linesOf(only('pg/pg_hba.conf')), []);
+    assert.equal((await plan({ ...only('pg/'), accept: ['core.databaseFiles'] })).possible, true);
+    assert.equal((await plan(only('pg/'))).possible, false);
+    const [line, ...more] = await linesOf(only('pg/base/1'));
+    assert.deepEqual([line?.severity, line?.code, more], ['blocker', 'core.databaseFiles', []]);
+
+    await restore(line?.instead?.[0]?.choices ?? assert.fail('It offers no other restore.'));
+
+    assert.equal(await exec('ls /data/pg/base'), '1\n');
   });
 
   it('is a conflict after an unfinished restore, and no new container starts on it', async () => {

@@ -1,7 +1,9 @@
 import { truncatedListText } from '../../../text/figures';
+import type { RestoreChoices } from '../../model/model';
 import type { PlanLine } from '../../model/plan';
-import { warning } from '../../model/planLines';
-import { SERVER_FILES } from '../../protection/databaseFiles';
+import { blocker, unlessAccepted } from '../../model/planLines';
+import { selectorOfId } from '../../model/restoreChoices';
+import { SERVER_DATA, SERVER_FILES } from '../../protection/databaseFiles';
 
 /** SQLite applies these files to the database of the same name when it opens it (sqlite.org/tempfiles.html). */
 const LOG_ENDINGS = ['-wal', '-shm', '-journal'];
@@ -19,30 +21,54 @@ export function relatedFiles(path: string): string[] {
 }
 
 /**
- * Warns if only a part of a database server's folder is chosen.
+ * Refuses to write a part of a database server's data.
  *
- * @param chosen relative to the place, without a slash at either end
+ * @param written relative to the place. A folder ends with a slash, and is replaced as a whole
  * @param exists whether the place has such a path, now or in the backup
  */
 export async function databaseFolderLines(
   place: string,
-  chosen: readonly string[],
+  written: readonly string[],
+  { accept }: RestoreChoices,
   exists: (path: string) => Promise<boolean>,
 ): Promise<PlanLine[]> {
-  if (chosen.includes('')) return [];
-  const above = chosen.flatMap((path) =>
-    path.split('/').map((_, depth, names) => [...names.slice(0, depth), ''].join('/')),
-  );
-  for (const folder of new Set(above)) {
-    if (chosen.some((path) => folder.startsWith(`${path}/`))) continue;
-    for (const [name, server] of SERVER_FILES) {
-      if (!(await exists(folder + name))) continue;
-      const files = truncatedListText(chosen.filter((path) => path.startsWith(folder)));
-      const detail = `Its files only work together, so restoring only ${files} can damage the database. Restore all of ${place}, or load a dump.`;
-      return [
-        warning('core.databaseFiles', `${place}/${folder} is the data folder of ${server}`, detail),
-      ];
+  for (const [marker, data] of SERVER_DATA) {
+    const suspects = new Map<string, string[]>();
+    for (const path of written) {
+      for (const folder of foldersAbove(path)) {
+        if (!data.test(path.slice(folder.length))) continue;
+        const paths = suspects.get(folder) ?? [];
+        suspects.set(folder, paths);
+        paths.push(path);
+      }
+    }
+    for (const [folder, paths] of suspects) {
+      if (!(await exists(folder + marker))) continue;
+      const line = blocker(
+        'core.databaseFiles',
+        `Restoring only ${truncatedListText(paths, 3)} can damage ${SERVER_FILES.get(marker)}`,
+        `All of its files must be from one moment. Restore all of ${place}, or a table or a database from its dump.`,
+        { acceptable: true, instead: wholePlaceOffer(place) },
+      );
+      return [unlessAccepted(line, accept)];
     }
   }
   return [];
+}
+
+/** Going back writes the same files, so it accepts what the restore has accepted about them. */
+export function acceptedForFiles({ accept = [] }: RestoreChoices = {}): string[] {
+  return accept.filter((code) => code === 'core.databaseFiles');
+}
+
+/** The restore that works where single files of a database do not. */
+export function wholePlaceOffer(place: string): NonNullable<PlanLine['instead']> {
+  const only = [selectorOfId(place)];
+  const choices = { only, except: [], conflict: 'replace' as const, conflicts: {} };
+  return [{ action: 'Restore All Files', choices }];
+}
+
+/** Returns '', 'a/' and 'a/b/' for 'a/b/c'. */
+function foldersAbove(path: string): string[] {
+  return path.split('/').map((_, depth, names) => [...names.slice(0, depth), ''].join('/'));
 }

@@ -14,6 +14,7 @@ import { defined } from '../../util/defined';
 import { endsMark } from './marks';
 import { distinct } from '../../util/distinct';
 import { needsWayOut } from '../../model/needsWayOut';
+import { acceptedForFiles } from './relatedFiles';
 
 /** The code of the warning that names the ways out of an earlier restore. */
 export const UNFINISHED_RESTORE_CODE = 'core.unfinishedRestore';
@@ -80,7 +81,7 @@ export function waysOutOf(
 
 /** Returns the restore of this run's safety backup, or nothing if that backup has nothing to go back to. */
 function backToSafetyBackup(
-  { places, safetyBackup, objects }: Writing,
+  { places, safetyBackup, objects, finish }: Writing,
   earlier: RestoreRecord,
 ): WayOut[] {
   // Of a place that was marked before, this safety backup has only a mix. That place goes back to the earlier safety
@@ -98,11 +99,13 @@ function backToSafetyBackup(
     return (hasOnlyFiles ? savedFiles : savedAs) ?? [];
   });
   if (!safetyBackup || paths.length === 0) return [];
+  const accept = acceptedForFiles(finish?.choices);
+  if (extended.length > 0) accept.push('core.halfRestoredBackup');
   const choices: RestoreChoices = {
     only: [...paths.map(selectorOfId), ...objects],
     except: [...marked].filter((id) => !extended.some((place) => place.id === id)),
     conflict: 'replace',
-    ...(extended.length > 0 && { accept: ['core.halfRestoredBackup'] }),
+    ...(accept.length > 0 && { accept }),
   };
   return [{ backup: safetyBackup, choices }];
 }

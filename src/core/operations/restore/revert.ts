@@ -11,6 +11,7 @@ import {
   selectorOfId,
 } from '../../model/restoreChoices';
 import { replacingOnly } from '../replace/finishChoices';
+import { acceptedForFiles } from '../replace/relatedFiles';
 
 /** How to return to the state before a restore. `stays` has the objects that the restore created, and that are kept. */
 export type Revert = { safetyBackup: string; stays: string[] } & (
@@ -83,6 +84,8 @@ export function revertOf(
   // The safety backup can have the data under other names, such as the volumes that a dump was loaded into.
   const hasOthers = scope?.some((part) => !ids.some((id) => `${id}/`.startsWith(part))) === true;
   const choices: RestoreChoices = hasOthers ? { conflict: 'replace' } : revertChoices(updated);
+  const accept = acceptedForFiles(plan.choices);
+  if (accept.length > 0) choices.accept = accept;
   return { by: 'restore', safetyBackup, stays: created.map(writtenId), choices };
 }
 

@@ -118,15 +118,20 @@ describe('Replacing the files of a claim, as the administrator of its namespace,
     assert.deepEqual([await replicas(), await isSuspended()], [1, false]);
   });
 
-  it('deletes the newer log of a SQLite file, and warns of the folder of a server', async () => {
+  it('deletes the newer log of a SQLite file, also in the folder of a server', async () => {
     await onDisk('echo new | tee app.db app.db-wal app.txt');
     const { plan } = await restore(site, backup, {
       ...only(`${VOLUME}/app.db`),
       conflict: 'replace',
     });
     assert.equal(await onDisk('cat app.db; ls app*'), 'old\napp.db\napp.txt\n');
-    assert.ok(plan.items.some(({ code }) => code === 'core.databaseFiles'));
     assert.ok(plan.items.some(({ code }) => code === 'kubernetes.relatedFiles'));
+  });
+
+  it('refuses a single file of that server', async () => {
+    const choices = { ...only(`${VOLUME}/PG_VERSION`), conflict: 'replace' as const };
+    const { items } = await planRestore(site, backup, choices);
+    assert.equal(items.find(({ severity }) => severity === 'blocker')?.code, 'core.databaseFiles');
   });
 
   it('is refused without space, and starts nothing if it fails', async () => {

@@ -109,7 +109,13 @@ export async function planFiles(
           files.exists(pathBytes(path).toString('latin1')).catch(() => false);
         if (own.place) {
           items.push(...loggedFileLines(id, [...selection.paths.keys()], source));
-          items.push(...(await databaseFolderLines(id, [...selection.paths.keys()], exists)));
+          // A folder keeps its newer files, so it is not replaced as a whole.
+          const written = own.changes
+            .filter((change) => isActiveChange(change) && !change.id.endsWith('/'))
+            .map((change) => change.id.slice(id.length + 1));
+          // Going back puts the files together again.
+          if (source.manifest.files === undefined)
+            items.push(...(await databaseFolderLines(id, written, choices, exists)));
           const folder = source.contents.get(id)?.folder ?? '';
           const chosen = { id, folder, on, store, saved, live };
           own.place.space = await measureFiles(own, chosen, volumes);

@@ -55,9 +55,12 @@ export async function planFiles(
   const paths = [...chosen];
   for (const main of mains) if ((await typeOf(main)) === 'file') paths.push(...relatedFiles(main));
   fill.paths = [...new Set(paths)];
+  const written: string[] = [];
+  for (const path of chosen) written.push((await typeOf(path)) === 'directory' ? `${path}/` : path);
   fill.lines = await databaseFolderLines(
     volumeId(fill),
-    chosen,
+    written,
+    planning.choices,
     async (path) => (await typeOf(path)) !== undefined,
   );
   if (fill.paths.length > chosen.length)
