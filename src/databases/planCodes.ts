@@ -24,6 +24,7 @@ export const databasePlanCodes = {
       "Single databases can't go into a running server, so they are loaded into a stopped one.",
     tablesInstead: 'The missing or changed tables can be restored instead of their whole server.',
     uncounted: 'Newer rows are lost, and their exact number is not known.',
+    unlogged: 'The files of PostgreSQL lack the rows of its unlogged tables.',
     unnamedVolume: 'A dump would be loaded into a volume without a name.',
     wholeServer: 'All databases of the server go back.',
   },

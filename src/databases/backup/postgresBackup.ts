@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { pack, type Pack } from 'tar-stream';
 import type { RunContext } from '../../core/ports';
+import { messageOf, throwIfCancelled } from '../../core/errors';
 import { asError } from '../../core/util/catchErrors';
 import { withoutComments } from '../../text/script';
 import { databaseErrors } from '../errors';
@@ -11,10 +12,20 @@ import { ScriptOutput } from '../scripts';
 import beginBackup from '../engines/postgres/beginBackup.sql';
 import endBackup from '../engines/postgres/endBackup.sql';
 import readSegment from '../engines/postgres/readSegment.sh';
-import { type ServerAccess, ServerSession, commandOutput, serverCommand } from '../serverCommands';
+import saveUnlogged from '../engines/postgres/saveUnlogged.sql';
+import {
+  type ServerAccess,
+  ServerSession,
+  callCommand,
+  commandOutput,
+  serverCommand,
+} from '../serverCommands';
+import { hasUnloggedRows, UNLOGGED_FOLDER, wantsUnloggedRows } from '../unloggedRows';
 
 /** The server ends a session that is silent for five minutes, for example because this machine sleeps. */
 const HEARTBEAT_MS = 30_000;
+/** A tar needs the size of a file before its bytes, so rows are stored in parts. */
+const PART_BYTES = 4 << 20;
 
 /** A backup leaves out what these contain ("Backing Up the Data Directory"). */
 const EMPTY_FOLDERS = [
@@ -31,6 +42,7 @@ const DATA_FOLDER_FILES = [
   'tablespace_map',
   'postmaster.pid',
   'postmaster.opts',
+  UNLOGGED_FOLDER,
 ];
 /** The names of segments and of the histories of timelines begin with zeros. */
 const LOG_FOLDER_FILES = ['0000*', 'archive_status', 'xlogtemp.*'];
@@ -58,6 +70,7 @@ type AddEntries = (tar: Pack) => Promise<void> | void;
  */
 export class PostgresBackup {
   readonly parts: readonly LogPart[];
+  hasReadUnlogged = false;
   #session: ServerSession | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
   #start = 0n;
@@ -110,8 +123,46 @@ export class PostgresBackup {
     files: string[],
     addEntries: AddEntries,
   ): LogPart {
-    const database = logRecord(LOG_TYPES.postgres, { ...this.server, ...where }, files);
-    return { ending, database, read: () => streamTar(addEntries) };
+    const database = logRecord(LOG_TYPES.postgres, { ...this.server, ...where }, files, {
+      withUnlogged: wantsUnloggedRows(this.server),
+    });
+    const addAll: AddEntries = async (tar) => {
+      if (hasUnloggedRows({ database })) await this.#addUnlogged(tar);
+      await addEntries(tar);
+    };
+    return { ending, database, read: () => streamTar(addAll) };
+  }
+
+  /** A failure must not cost the log. A restore notices that `complete` is missing. */
+  async #addUnlogged(tar: Pack): Promise<void> {
+    const add = (name: string, bytes: Buffer) =>
+      pipeline(
+        [bytes],
+        tar.entry({ ...this.#header(`${UNLOGGED_FOLDER}/${name}`), size: bytes.length }),
+      );
+    const chunks: Buffer[] = [];
+    let [parts, bytes] = [0, 0];
+    const addPart = () => {
+      bytes = 0;
+      return add(`part-${String(parts++).padStart(8, '0')}`, Buffer.concat(chunks.splice(0)));
+    };
+    this.#addFolder(tar, UNLOGGED_FOLDER);
+    const unlogged_sql = withoutComments(saveUnlogged, '--');
+    const command = callCommand(this.access, 'save_unlogged', { unlogged_sql });
+    try {
+      for await (const chunk of commandOutput(this.access, command, this.context)) {
+        chunks.push(Buffer.from(chunk));
+        if ((bytes += chunk.length) >= PART_BYTES) await addPart();
+      }
+      await addPart();
+      this.#addFile(tar, `${UNLOGGED_FOLDER}/complete`, '');
+      this.hasReadUnlogged = true;
+    } catch (error) {
+      throwIfCancelled(this.context.signal);
+      this.context.log.warn(
+        `${this.access.name}: only a dump has its unlogged tables. ${messageOf(error)}`,
+      );
+    }
   }
 
   #addLabel(tar: Pack): void {

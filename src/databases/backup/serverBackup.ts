@@ -9,6 +9,7 @@ import { scannedDump } from '../dumpContents';
 import type { FoundServer } from './findServers';
 import { PostgresBackup } from './postgresBackup';
 import { callCommand, commandOutput } from '../serverCommands';
+import { losesRows } from '../unloggedRows';
 import { databaseTypeOf } from '../engines/types';
 
 const NO_BINARY_LOGS = 'Its binary logs do not come back. If it has replicas, clone them again.';
@@ -153,6 +154,13 @@ export class ServerBackup {
     return this.found.log !== undefined || this.found.dumpProblem === undefined;
   }
 
+  /** Whether it has rows that neither its files nor its log bring back. Ask at the end. */
+  get needsDump(): boolean {
+    return (
+      !this.#protocol?.hasReadUnlogged && this.database.catalog?.tables.some(losesRows) === true
+    );
+  }
+
   /** Returns the records whose `files` are left out of a place, because a stream has them. Ask after `beforeFiles`. */
   leftOutOf(place: string): StoredDatabase[] {
     return this.#standIns
@@ -210,7 +218,7 @@ export function streamFailures(outcomes: readonly ServerOutcome[]) {
   for (const { server, state } of outcomes) {
     for (const { id, failure } of server.streams) {
       if (failure === undefined) continue;
-      if (state === 'live') missing.set(id, failure);
+      if (state === 'live' || (id === server.id && server.needsDump)) missing.set(id, failure);
       else
         warnings.push(
           `${id} has failed. ${failure.message} ${insteadText(state, id === server.id)}`,

@@ -13,6 +13,8 @@ interface ReadServer {
   contents: DumpContents | undefined;
   /** A restore of its place loads that dump. */
   isLoaded?: boolean;
+  /** Its log has the rows of its unlogged tables, or it had stopped when its files were read. */
+  keepsUnlogged?: boolean | undefined;
 }
 
 const keyOf = ({ database, name }: Table) => `${database}\t${name}`;
@@ -27,9 +29,12 @@ function tablesOf({
   database: { place, catalog, caveat, otherFiles, replication, acceptsClients },
   contents,
   isLoaded,
+  keepsUnlogged,
 }: ReadServer): ServerTables {
   const unlogged = new Set(
-    catalog?.tables.filter(({ isUnlogged }) => isUnlogged && !isLoaded).map(keyOf),
+    catalog?.tables
+      .filter(({ isUnlogged }) => isUnlogged && !isLoaded && !keepsUnlogged)
+      .map(keyOf),
   );
   const parents = new Map(catalog?.tables.map((table) => [keyOf(table), table.partitionOf]));
   const dumped = (contents?.tables ?? []).map((table) => ({
@@ -40,7 +45,12 @@ function tablesOf({
   const keys = new Set(dumped.map(keyOf));
   const omitted = contents?.unlisted
     ? []
-    : (catalog?.tables.filter((table) => !keys.has(keyOf(table))) ?? []);
+    : (catalog?.tables.filter((table) => !keys.has(keyOf(table))) ?? []).map(
+        ({ isUnlogged, ...table }) => ({
+          ...table,
+          ...(isUnlogged && !keepsUnlogged && { isUnlogged }),
+        }),
+      );
   const estimated = (tables: Table[]) =>
     tables.map((table) => ({ ...table, isEstimate: true as const }));
   const isComplete = caveat === undefined && omitted.length === 0 && !contents?.isPartial;

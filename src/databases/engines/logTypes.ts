@@ -1,10 +1,12 @@
-import { shellScript } from '../../text/script';
+import { shellScript, withoutComments } from '../../text/script';
 import { TarReader } from '../../archives/tar/tarReader';
 import type { DatabaseType, DumpScanner } from '../databaseType';
 import { LOG_TYPES } from '../record';
 import runMariadbBackup from './mysql/runMariadbBackup.sh';
 import unpackCopy from './mysql/unpackCopy.sh';
 import unpackFiles from '../scripts/unpackFiles.sh';
+import fillUnlogged from './postgres/fillUnlogged.sh';
+import fillSql from './postgres/fillUnlogged.sql';
 import nameUser from './postgres/nameUser.sh';
 import newTimeline from './postgres/newTimeline.sh';
 import unpackLog from './postgres/unpackLog.sh';
@@ -23,7 +25,9 @@ export const postgresLog: DatabaseType = {
   id: LOG_TYPES.postgres,
   title: 'PostgreSQL',
   processes: [],
-  script: shellScript([unpackFiles, nameUser, newTimeline, unpackLog]),
+  script: shellScript([unpackFiles, nameUser, newTimeline, unpackLog, fillUnlogged], {
+    fill_sql: withoutComments(fillSql, '--'),
+  }),
   scanner,
 };
 

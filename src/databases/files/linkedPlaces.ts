@@ -27,22 +27,6 @@ export interface RestoredServer {
   isLoaded?: boolean;
 }
 
-/** Says what the servers lack or need that a plan restores from their files. @param servers and their logs */
-export function serverFileLines(
-  servers: readonly RestoredServer[],
-  changes: readonly PlannedChange[],
-): PlanLine[] {
-  return servers.flatMap(({ database: { place, warnings }, isLoaded }) => {
-    const isWritten = changes.some((change) => change.id === place && isActiveChange(change));
-    if (warnings === undefined || isLoaded || !isWritten) return [];
-    return warning(
-      'database.afterRestore',
-      `The database in ${place} needs your attention afterwards`,
-      warnings.join(' '),
-    );
-  });
-}
-
 /** Blocks a plan that replaces only some of the places of a server, and warns if a load puts them into one. */
 export function linkedPlaceLines(
   dumps: readonly RestoredServer[],
@@ -68,7 +52,7 @@ export function linkedPlaceLines(
     return blocker(
       'database.split',
       `A database has files in ${listText(all)}`,
-      `Its server would not start with only some of them replaced. Restore ${listText(kept)} too, or select single files.`,
+      `Its server would not start with only some of them replaced. Restore ${listText(kept)} too.`,
     );
   });
 }

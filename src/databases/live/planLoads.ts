@@ -3,11 +3,12 @@ import type { LiveLoadChange, ObjectChange } from '../../core/model/changeTypes'
 import { TABLES_FORMAT } from '../../core/model/dumpId';
 import type { RestoreChoices } from '../../core/model/model';
 import type { PlanLine } from '../../core/model/plan';
-import { warning } from '../../core/model/planLines';
+import { blocker, unlessAccepted, warning } from '../../core/model/planLines';
 import { isActiveChange } from '../../core/model/restoreChoices';
 import type { ItemisedRequest, RunContext } from '../../core/ports';
 import { truncatedListText } from '../../text/figures';
 import { ignoredErrorsProblem, isLenient } from '../load/loadLine';
+import { KEEP_UNLOGGED_ROWS, losesRows, selectedTables, tableText } from '../unloggedRows';
 import { chooseTarget } from './chooseTarget';
 import {
   changeOf,
@@ -80,6 +81,7 @@ export async function planLoads(planning: Planning, context: RunContext): Promis
     plan.items.push(...items);
     if (target === undefined) continue;
     const own = chosen.filter((requested) => requested.dump === dump);
+    plan.items.push(...emptiedLines(dump, selectionsOf(own), planning));
     const isOtherServer = planning.isOtherCluster || target.id !== dump;
     const nameOf = (saved: string) => choices.answers?.['intoDatabase'] ?? target.database ?? saved;
     const extracts = await planning.extractsOf(dump, selectionsOf(own), { ...target, nameOf });
@@ -119,6 +121,20 @@ export async function planLoads(planning: Planning, context: RunContext): Promis
   const decided = plan.decided.map((own) => withSavedTablesOnly(own, content));
   const lines = decided.flatMap((own) => linesOf(own, offersOf(own, decided, choices)));
   return { changes, items: [...plan.items, ...lines], batches: plan.batches };
+}
+
+/** Without a dump, such tables would seem to be empty in the backup. */
+function emptiedLines(dump: string, selections: Selection[], { content, choices }: Planning) {
+  if (content.databases?.[dump] !== undefined) return [];
+  const lost = selectedTables(content.tables?.[dump]?.tables ?? [], selections).filter(losesRows);
+  if (lost.length === 0) return [];
+  const line = blocker(
+    'database.unlogged',
+    `This backup lacks the rows of unlogged tables: ${truncatedListText(lost.map(tableText))}`,
+    `Select a backup with a dump, or accept this to get these tables without rows. ${KEEP_UNLOGGED_ROWS}`,
+    { acceptable: true },
+  );
+  return [unlessAccepted(line, choices.accept)];
 }
 
 /** An obstacle names tables as the server does now. One that was renamed or created since the backup can't be selected. */
@@ -174,11 +190,6 @@ async function addBatch(
   }
   const problem = ignoredErrorsProblem(batch.extract.ignored);
   if (problem) plan.items.push(warning('database.lenient', 'The dump has errors', problem));
-  const { emptied = [] } = batch.extract;
-  if (emptied.length > 0) {
-    const reason = `Only a dump has their rows, and this backup has none: ${truncatedListText(emptied)}.`;
-    plan.items.push(warning('database.afterRestore', 'Unlogged tables come back empty', reason));
-  }
   plan.batches.push({
     ...batch,
     ids: active.map(({ change }) => change.id),

@@ -5,7 +5,7 @@ import { truncatedListText } from '../../text/figures';
 import { databaseErrors } from '../errors';
 import { LENIENT_HINT } from '../load/loadLine';
 import { noDatabaseError } from '../rehearse/openDatabase';
-import type { OpenDatabaseSite, SavedDatabase } from '../rehearse/site';
+import type { OpenDatabaseSite } from '../rehearse/site';
 import type { ServerConnection } from '../serverConnection';
 import { liveEngineOf } from './engines';
 import type { ExtractStore, StoredExtract } from './extractStore';
@@ -16,7 +16,7 @@ import type {
   Selection,
   StorePiece,
 } from '../liveEngine';
-import { selectedUnlogged, withSavedServer } from './savedServer';
+import { withSavedServer } from './savedServer';
 import type { SavedServer } from './serverFromFiles';
 
 /** The running server that gets the extracts. */
@@ -66,17 +66,12 @@ export async function readExtracts(
   const contents = source.report.databases?.[dump];
   // PostgreSQL loads all rows of a table or none, so its count shows whether an error was about them.
   const countsDecide = hasSchemas(dump) && selections.every(({ tables }) => tables);
-  const extractAll = async (
-    saved: SavedDatabase,
-    savedServer: SavedServer,
-    keep: PresentDatabase['keep'],
-  ) => {
+  const extractAll = async (savedServer: SavedServer, keep: PresentDatabase['keep']) => {
     const { connection: server, ignored } = savedServer;
     const engine = await liveEngineOf(server.type);
     const extracts: StoredExtract[] = [];
     for (const selection of selections) {
       context.progress({ phase: `Reading ${selection.database} from the backup` });
-      const emptied = contents ? [] : selectedUnlogged(saved, [selection]);
       const database = target.nameOf(selection.database);
       const present = { connection: target.connection, database, keep };
       const found = await findRelated(engine, savedServer, selection, present);
@@ -86,7 +81,7 @@ export async function readExtracts(
         elsewhere: found.elsewhere,
         unknown: found.unknown,
       };
-      const about = { ...selection, dump, ignored, emptied, related };
+      const about = { ...selection, dump, ignored, related };
       const listed = contents?.tables.filter((table) => table.database === selection.database);
       const fill = async (put: StorePiece) => {
         const read = await (found?.read?.(put) ?? engine.extract(server, selection, put));
@@ -122,7 +117,7 @@ export async function readExtracts(
       contents,
       selections,
       context,
-      (server) => store.withScratch((keep) => extractAll(saved, server, keep)),
+      (server) => store.withScratch((keep) => extractAll(server, keep)),
       isLenient || (countsDecide && 'verbatim'),
     );
   } catch (error) {

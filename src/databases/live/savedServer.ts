@@ -7,6 +7,7 @@ import type { DumpContents } from '../record';
 import { dumpOf, withScratch } from '../rehearse/scratchServer';
 import type { DatabaseSite, SavedDatabase } from '../rehearse/site';
 import type { Selection } from '../liveEngine';
+import { hasUnloggedRows, selectedTables, tableText } from '../unloggedRows';
 import { startFromFiles, withSomeFiles, type SavedServer } from './serverFromFiles';
 
 /**
@@ -24,15 +25,20 @@ export async function withSavedServer<T>(
   work: (server: SavedServer) => Promise<T>,
   isLenient: boolean | 'verbatim' = false,
 ): Promise<T> {
-  const unlogged = selectedUnlogged(saved, selections);
-  const needsDump = contents !== undefined && unlogged.length > 0;
+  const unlogged = selectedTables(saved.server.catalog?.tables ?? [], selections)
+    .filter(({ isUnlogged }) => isUnlogged)
+    .map(tableText);
+  const withUnlogged = unlogged.length > 0 && saved.logs.some(hasUnloggedRows);
+  const needsDump = contents !== undefined && unlogged.length > 0 && !withUnlogged;
   if (saved.fileBytes !== undefined && !needsDump) {
-    const done = await withSomeFiles(site, saved, { contents, selections }, context, work);
+    const done = withUnlogged
+      ? undefined
+      : await withSomeFiles(site, saved, { contents, selections }, context, work);
     if (done !== undefined) return done.result;
     const progress = { hasStarted: false };
     try {
       return await withScratch(site, saved, 'files', context, async (scratch) => {
-        const connection = await startFromFiles(saved, scratch, context);
+        const connection = await startFromFiles(saved, scratch, context, { withUnlogged });
         progress.hasStarted = true;
         return work({ connection, ignored: '', lacksFiles: false });
       });
@@ -56,22 +62,6 @@ export async function withSavedServer<T>(
       throw databaseErrors.loadFailed({ message: why + messageOf(error), next: LENIENT_HINT });
     });
     return work({ connection: server.connection, ignored, lacksFiles: false });
-  });
-}
-
-/** Such a table is empty when a server starts from its files. */
-export function selectedUnlogged(
-  { server }: SavedDatabase,
-  selections: readonly Selection[],
-): string[] {
-  const listed = server.catalog?.tables ?? [];
-  return selections.flatMap(({ database, tables }) => {
-    const own = listed.filter((table) => table.database === database);
-    const named = own.filter(({ name }) => tables?.includes(name));
-    // A name that is not listed may stand for any partitions.
-    return (named.length === tables?.length ? named : own)
-      .filter(({ isUnlogged }) => isUnlogged)
-      .map(({ name }) => `${name} of ${database}`);
   });
 }
 

@@ -5,7 +5,7 @@ import { databaseErrors } from '../errors';
 import { pathInPlace } from '../files/dataFiles';
 import type { FileChoice, Selection, SomeFiles } from '../liveEngine';
 import type { DumpContents } from '../record';
-import { restoreServerFiles } from '../rehearse/scratchFiles';
+import { fillUnlogged, restoreServerFiles } from '../rehearse/scratchFiles';
 import { withScratch, type Scratch } from '../rehearse/scratchServer';
 import type { DatabaseSite, LeftOutTest, SavedDatabase } from '../rehearse/site';
 import { runCommand } from '../scripts';
@@ -28,11 +28,12 @@ export async function startFromFiles(
   saved: SavedDatabase,
   scratch: Scratch,
   { progress }: RunContext,
-  isLeftOut?: LeftOutTest,
+  { isLeftOut, withUnlogged }: { isLeftOut?: LeftOutTest; withUnlogged?: boolean },
 ): Promise<ServerConnection> {
   progress({ phase: `Starting ${saved.name} as it was in the backup` });
   if (!(await restoreServerFiles(saved, scratch, isLeftOut)))
     throw databaseErrors.failed({ message: `${saved.name} links to other folders.` });
+  if (withUnlogged) await fillUnlogged(saved, scratch);
   const server = await scratch.server();
   await server.start({ isScratch: true });
   return server.connection;
@@ -86,7 +87,7 @@ async function startWithChoice(
     if (!choice.isLeftOut(posix.dirname(path), 0)) leftOut.add(path);
     return true;
   };
-  const connection = await startFromFiles(saved, scratch, context, isLeftOut);
+  const connection = await startFromFiles(saved, scratch, context, { isLeftOut });
   // The recovery creates such a file again, with only the pages that its log has. That would look like a smaller table.
   await someFiles.flush(connection);
   const paths = [...leftOut].map((path) => posix.join(scratch.folder, path));

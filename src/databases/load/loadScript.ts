@@ -2,6 +2,7 @@ import { type Server, isLog, type StoredDatabase } from '../record';
 import { scriptCommand } from '../scripts';
 import loadByHand from '../scripts/loadByHand.sh';
 import { settingVariables } from './temporaryServer';
+import { UNLOGGED_SETTING } from '../unloggedRows';
 import { databaseTypeOf } from '../engines/types';
 
 /**
@@ -17,18 +18,30 @@ export function loadScriptOf(server: Server): string {
 }
 
 /** Returns the record of a log that stands for some files in a folder. */
-export function logRecord(type: string, server: StoredDatabase, files: string[]): StoredDatabase {
+export function logRecord(
+  type: string,
+  server: StoredDatabase,
+  files: string[],
+  { withUnlogged = false } = {},
+): StoredDatabase {
   const { version, uid, gid, image, place, mount, folder } = server;
-  const settings = { ...timelineSettings(server), files: files.join('\n') };
+  const settings = { ...timelineSettings(server, withUnlogged), files: files.join('\n') };
   const log = { type, version, folder, uid, gid, files, settings };
   return { ...log, loadScript: loadScriptOf(log), image, place, mount, hasFiles: false };
 }
 
-/** For newTimeline.sh. It can't replay a log without the server's linked folders, which a load does not mount. */
-function timelineSettings({ settings, links }: StoredDatabase): Server['settings'] {
+/**
+ * For newTimeline.sh, if an archive or a replica gets the log, or if rows follow it. It can't replay a log without the
+ * server's linked folders, which a load does not mount.
+ */
+function timelineSettings(
+  { settings, links }: StoredDatabase,
+  withUnlogged: boolean,
+): Server['settings'] {
   if (links !== undefined || !('timeline_options' in settings)) return {};
+  if (!withUnlogged && !('followed' in settings)) return {};
   const needed = Object.entries(settings).filter(
     ([name]) => name === 'programs' || name.startsWith('timeline_'),
   );
-  return Object.fromEntries(needed);
+  return { ...Object.fromEntries(needed), ...(withUnlogged && { [UNLOGGED_SETTING]: 'yes' }) };
 }

@@ -1,4 +1,4 @@
-import { hasCode, rewordError } from '../../core/errors';
+import { hasCode, messageOf, rewordError } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
 import { listText } from '../../text/figures';
 import { databaseErrors } from '../errors';
@@ -7,6 +7,7 @@ import { dumpInsteadHint } from './dumpInstead';
 import { ignoredErrorsProblem, LENIENT_HINT } from './loadLine';
 import { isLog, type Server } from '../record';
 import type { DumpStream } from '../serverConnection';
+import { hasUnloggedRows, KEEP_UNLOGGED_ROWS } from '../unloggedRows';
 import { TemporaryServer, type TemporaryContainer } from './temporaryServer';
 
 /** Where a container needs a temporary volume to restore single databases. */
@@ -64,6 +65,14 @@ export async function restoreDatabase(
     await real.start();
   }
   const problems = [ignoredErrorsProblem(ignored + lacks) ?? []].flat();
+  if (hasUnloggedRows({ database: server }))
+    await real.fillUnlogged().catch((error: unknown) => {
+      if (!hasCode(error, 'database.failed')) throw error;
+      const next = fallback
+        ? `To get their rows, restore each with "--only ${fallback}/DATABASE/TABLE --conflict replace".`
+        : `This backup has no dump. ${KEEP_UNLOGGED_ROWS}`;
+      problems.push(`${messageOf(error).trim().replace(/\.?$/, '.')} ${next}`);
+    });
   try {
     for (const { database, target } of only ?? [])
       problems.push(...(await real.copyFrom(loaded, database, target)));

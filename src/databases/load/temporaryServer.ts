@@ -162,6 +162,11 @@ export class TemporaryServer {
     return isLenient ? errors : '';
   }
 
+  /** Call it after the load of a log that `hasUnloggedRows`. */
+  async fillUnlogged(): Promise<void> {
+    await this.#run('did not fill its unlogged tables', 'fill_unlogged');
+  }
+
   /** Counts the rows of all tables. */
   async tables(): Promise<Omit<Table, 'bytes'>[]> {
     const { output } = await this.#run('did not count its rows', 'tables');

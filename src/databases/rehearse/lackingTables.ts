@@ -24,6 +24,16 @@ export function lackingTables(expected: Expected, loaded: readonly LoadedTable[]
   });
 }
 
+/** Lists the unlogged tables that had rows, and have none in a started server. */
+export function emptiedTables({ catalog, contents }: Expected, loaded: readonly LoadedTable[]) {
+  const withRows = (tables: readonly LoadedTable[] = []) =>
+    new Set(tables.filter(({ rows }) => rows > 0).map(keyOf));
+  const [before, after] = [withRows((contents ?? catalog)?.tables), withRows(loaded)];
+  return (catalog?.tables ?? []).filter(
+    (table) => table.isUnlogged && before.has(keyOf(table)) && !after.has(keyOf(table)),
+  );
+}
+
 function expectedTables({ catalog, contents, from }: Expected) {
   const dumped = new Set(contents?.tables.map(keyOf));
   if (from === 'files') {

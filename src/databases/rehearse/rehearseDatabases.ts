@@ -3,11 +3,12 @@ import type { DatabaseRehearsal, RunContext } from '../../core/ports';
 import { counted, truncatedListText } from '../../text/figures';
 import { largestDatabase } from '../dumpContents';
 import { databaseErrors } from '../errors';
-import { lackingTables } from './lackingTables';
+import { emptiedTables, lackingTables } from './lackingTables';
 import type { DumpContents } from '../record';
-import { restoreServerFiles } from './scratchFiles';
+import { fillUnlogged, restoreServerFiles } from './scratchFiles';
 import { dumpOf, withScratch, type Scratch, type StartFrom } from './scratchServer';
 import { runCommand } from '../scripts';
+import { KEEP_UNLOGGED_ROWS } from '../unloggedRows';
 import type { DatabaseSite, SavedDatabase } from './site';
 
 /** What the clients print for nothing, 0 and false. */
@@ -57,18 +58,23 @@ async function rehearseServer(
   if (!usesFiles && contents === undefined)
     throw databaseErrors.notRestorable({ message: `${name}: its dump is not complete.` });
   const fromFiles = usesFiles ? await start('files') : undefined;
+  const emptied = fromFiles?.emptied ?? 0;
+  if (emptied > 0 && contents === undefined)
+    throw databaseErrors.notRestorable({
+      message: `${name}: its files lack the rows of ${counted(emptied, 'unlogged table')}, and it has no dump. ${KEEP_UNLOGGED_ROWS}`,
+    });
   const fromDump =
     contents &&
     (await start('dump').catch((error: unknown) => {
-      if (fromFiles === undefined || !hasCode(error, /^database\.(notRestorable|noSpace)$/))
-        throw error;
+      const isNeeded = fromFiles === undefined || emptied > 0;
+      if (isNeeded || !hasCode(error, /^database\.(notRestorable|noSpace)$/)) throw error;
       notes.push(
         `${messageOf(error)} A restore uses the server's files, so it does not need the dump.`,
       );
       return undefined;
     }));
   const started = fromFiles ?? fromDump;
-  if (started !== undefined) databases.push({ name, ...started });
+  if (started !== undefined) databases.push({ name, ...started.found });
 }
 
 interface Trial {
@@ -115,6 +121,13 @@ async function rehearseOne(trial: Trial, context: RunContext) {
       return undefined;
     }
   }
+  const isFilled =
+    from === 'dump' ||
+    (await fillUnlogged(saved, scratch).catch((error: unknown) => {
+      if (!hasCode(error, 'database.failed')) throw error;
+      context.log.warn(`${name}: ${messageOf(error)}`);
+      return false;
+    }));
   const server = await scratch.server();
   if (from === 'files') await step('the server did not start', server.start({ isScratch: true }));
   else await step('the server did not load it', server.load(dumpOf(saved, context)));
@@ -141,5 +154,7 @@ async function rehearseOne(trial: Trial, context: RunContext) {
   const answer = await step('the server did not answer', server.ask());
   // It has no network, so it can't be blamed for lacking its primary or its replicas.
   if (answer?.state === 'no') notes.push(`${name}, without a network: ${answer.text}`);
-  return { seconds, tables: tables.length, rows: tables.reduce((sum, { rows }) => sum + rows, 0) };
+  const rows = tables.reduce((sum, table) => sum + table.rows, 0);
+  const emptied = isFilled ? 0 : emptiedTables({ catalog, contents, from }, tables).length;
+  return { found: { seconds, tables: tables.length, rows }, emptied };
 }

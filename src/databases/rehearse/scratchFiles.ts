@@ -6,6 +6,7 @@ import { runCommand } from '../scripts';
 import detachFiles from '../scripts/detachFiles.sh';
 import moveAside from '../scripts/moveAside.sh';
 import type { LeftOutTest, SavedDatabase } from './site';
+import { hasUnloggedRows } from '../unloggedRows';
 import { TemporaryServer } from '../load/temporaryServer';
 
 /**
@@ -59,5 +60,22 @@ export async function restoreServerFiles(
     const target = await TemporaryServer.in(container, database, where, signal);
     await target.load({ chunks: read(), bytes });
   }
+  return true;
+}
+
+/**
+ * Call it after `restoreServerFiles` has written all files.
+ *
+ * @returns false if the log lacks the rows of unlogged tables
+ * @throws `database.failed`
+ */
+export async function fillUnlogged(
+  { logs }: SavedDatabase,
+  { container, folder, signal }: Scratch,
+): Promise<boolean> {
+  const log = logs.find(hasUnloggedRows);
+  if (log === undefined) return false;
+  const where = { within: container.volume, folder };
+  await (await TemporaryServer.in(container, log.database, where, signal)).fillUnlogged();
   return true;
 }

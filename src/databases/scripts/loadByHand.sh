@@ -22,4 +22,5 @@ fi
 # shellcheck disable=SC2034 # The functions read them.
 run=/tmp/cluster-backup-$$ lenient=$IGNORE_ERRORS is_final=yes
 use_run_folder
-: >"$mark" && delete_data_files && create </dev/null && load && stop && rm "$mark" && echo "Loaded: $data"
+: >"$mark" && delete_data_files && create </dev/null && load && { ! have fill_unlogged || fill_unlogged || :; } &&
+  stop && rm "$mark" && echo "Loaded: $data"

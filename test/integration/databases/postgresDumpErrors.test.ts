@@ -17,7 +17,8 @@ describe('A PostgreSQL with a database whose dump does not load', () => {
       `CREATE TABLE parts AS SELECT 1 AS n;
       CREATE MATERIALIZED VIEW share AS SELECT 1 / n FROM parts; UPDATE parts SET n = 0`,
     );
-    backup = await shop.at.backUp();
+    // Then only the dump has the rows of the unlogged table.
+    backup = await shop.at.backUp('--mode', 'consistent');
   });
   after(() => shop.at.remove());
 
@@ -29,15 +30,6 @@ describe('A PostgreSQL with a database whose dump does not load', () => {
     assert.equal(code, 0, out + err);
     assert.match(out + err, /Creates +\S+shop\/carts,/);
     assert.equal(await shop.sql('shop', 'TABLE carts'), '1');
-  });
-
-  it('says that an unlogged table comes back empty from a backup without a dump', async () => {
-    await shop.at.configure({ databases: { 'shop/db': { filesOnly: true } } });
-    const filesOnly = await shop.at.backUp();
-    await shop.at.configure({});
-    const carts = ['--only', `${SHOP}/carts`, '--conflict', 'replace', '--dry-run'];
-    const { out, err } = await shop.at.tryRestore(filesOnly, ...carts);
-    assert.match(out + err, /Unlogged tables come back empty[^]*carts\s+of\s+shop/);
   });
 
   it('keeps one safety backup for the tables of two databases', async () => {

@@ -85,7 +85,7 @@ describe('The files of a busy PostgreSQL', () => {
       `chown postgres /log $PGDATA && chmod 700 $PGDATA &&
       gosu postgres pg_basebackup -h /primary -U boss -c fast -R -D $PGDATA --waldir /log/wal && touch /log/ready`,
     );
-    await sql('shop', 'CREATE TABLE uploads (n int); CREATE UNLOGGED TABLE cache ()');
+    await sql('shop', 'CREATE TABLE uploads (n int); CREATE UNLOGGED TABLE cache AS SELECT 7');
     await startUploads(at);
     const inReplica = sqlIn(at, REPLICA);
     const committed = await inReplica('shop', 'SELECT n FROM total');
@@ -101,8 +101,9 @@ describe('The files of a busy PostgreSQL', () => {
     assert.match(rehearsed.out, /shop-replica-1: started from/, rehearsed.err);
 
     await at.machine.lose();
-    assert.match(await at.restore(backup), /Unlogged\s+tables/);
+    assert.doesNotMatch(await at.restore(backup), /unlogged/i);
     await assertTransfers(sql, committed);
+    assert.equal(await sql('shop', 'TABLE cache'), '7');
     await assertTransfers(inReplica, committed);
     assert.equal(await at.exec(REPLICA, 'readlink $PGDATA/pg_wal'), '/log/wal\n');
     await at.exec(DB, `[ -f /uploads/${await sql('shop', 'SELECT max(n) FROM uploads')} ]`);

@@ -63,10 +63,9 @@ describe('A database as tables and rows', () => {
     );
     backup = await shop.at.backUp();
     await sql('REFRESH MATERIALIZED VIEW luck');
-    assert.match(
-      (await plan()).text,
-      /has a conflict[^]*carts: 1 row now, 0 in the backup[^]*materialized/,
-    );
+    const { text } = await plan();
+    assert.match(text, /has a conflict[^]*materialized/);
+    assert.doesNotMatch(text, /carts/);
   });
 
   it('is not scanned if it is large', async () => {

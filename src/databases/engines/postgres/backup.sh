@@ -1,6 +1,6 @@
 #!/bin/sh
 # What a backup of PostgreSQL needs besides its dump, as databaseType.ts describes it. It needs postgres.sh.
-: "${catalog_sql:?}" "${timeline_sql:?}" "${as=}" "${data=}"
+: "${catalog_sql:?}" "${timeline_sql:?}" "${unlogged_sql=}" "${as=}" "${data=}"
 
 list_tables() { choose_encoding && printf '%s\n' "$catalog_sql" | sql; }
 catalog() { each_database list_tables; }
@@ -25,6 +25,9 @@ copy_files() {
   { code=$({ { echo "$slot"; $as "$@" >&4; echo $? >&3; } | session >/dev/null; } 3>&1); } 4>&1
   [ "$code" = 0 ]
 }
+
+print_unlogged() { printf '%s\n' "$unlogged_sql" | sql; }
+save_unlogged() { each_database print_unlogged; }
 
 # Nobody can create a database while template1 is in use.
 session() {

@@ -1,9 +1,9 @@
--- Prints the settings for newTimeline.sh, if this is a primary whose log an archive or a replica gets. It needs a superuser.
+-- Prints the settings for newTimeline.sh, if this is a primary. It needs a superuser.
 SELECT 'setting.replica', 'yes' WHERE pg_is_in_recovery();
-SELECT NOT pg_is_in_recovery() AND current_setting('server_version_num')::int >= 130000
-  AND (current_setting('archive_mode') <> 'off' OR EXISTS (SELECT FROM pg_stat_replication)
-    OR EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary)) AS is_followed \gset
-\if :is_followed
+SELECT NOT pg_is_in_recovery() AND current_setting('server_version_num')::int >= 130000 AS can_replay \gset
+\if :can_replay
+SELECT 'setting.followed', 'yes' WHERE current_setting('archive_mode') <> 'off' OR EXISTS (SELECT FROM pg_stat_replication)
+  OR EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary);
 -- The replay needs these, or writes them to the log, where other values would stop a replica.
 SELECT 'setting.timeline_options', name || '=' || setting FROM pg_settings
 WHERE name IN ('max_connections', 'max_worker_processes', 'max_wal_senders', 'max_prepared_transactions',

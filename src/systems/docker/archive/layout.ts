@@ -4,10 +4,12 @@ import { incrementalDataSchema } from '../../../core/model/incrementalData';
 import { maskSharePasswords } from '../../../core/util/redact';
 import {
   dumpContentsSchema,
+  isLogOf,
   storedDatabaseSchema,
   type StoredDatabase,
   countedTablesSchema,
 } from '../../../databases/record';
+import { hasUnloggedRows } from '../../../databases/unloggedRows';
 import { PIECE_BYTES } from '../../../archives/tar/gzipPiece';
 
 /*
@@ -450,6 +452,9 @@ export function serversWithContents(manifest: SwarmManifest, summary: SwarmSumma
     database,
     contents: summary?.databases?.[id],
     isLoaded: summary?.loads?.includes(id) ?? !database.hasFiles,
+    keepsUnlogged: manifest.logs?.some(
+      (log) => isLogOf(log.id, id) && summary?.loads?.includes(log.id) && hasUnloggedRows(log),
+    ),
   }));
 }
 

@@ -3,6 +3,7 @@ import { blocker } from '../../../core/model/planLines';
 import type { Place } from '../../../core/ports';
 import { isActiveChange } from '../../../core/model/restoreChoices';
 import { markedPlaces } from '../../../core/model/restoreRecord';
+import { wholePlaceOffer } from '../../../core/operations/replace/relatedFiles';
 import { listText } from '../../../text/figures';
 import { isDataPath, pathInPlace } from '../../../databases/files/dataFiles';
 import { dumpInsteadLines } from '../../../databases/load/dumpInstead';
@@ -23,11 +24,8 @@ import { hostnameLines } from './hostnames';
 import { lostKeysLines } from './keysInMemory';
 import { serverEffectLines } from './serverEffects';
 import { unnamedMountLines } from './unnamedMount';
-import {
-  linkedPlaceLines,
-  serverFileLines,
-  hasFilesIn,
-} from '../../../databases/files/linkedPlaces';
+import { linkedPlaceLines, hasFilesIn } from '../../../databases/files/linkedPlaces';
+import { serverFileLines } from '../../../databases/files/serverFileLines';
 
 /* What a plan says about volumes and folders whose databases need a dump or a log. */
 
@@ -109,6 +107,7 @@ export function loggedFileLines(
       'database.needsLog',
       `The files of the database in ${service} only work together with its log`,
       `Restore all of ${place}, or its dump.`,
+      { instead: wholePlaceOffer(place) },
     );
   });
 }
@@ -130,7 +129,7 @@ export function loadNotices(changes: readonly PlannedChange[], input: PlanInput)
       unnamedMountLines(dump, keptOwner(dump.service, changes, input.target)),
     ),
     ...linkedPlaceLines(servers, changes),
-    ...serverFileLines([...servers, ...logs], changes),
+    ...serverFileLines([...servers, ...logs], changes, input.source.saved),
     ...servers.flatMap((server) => serverEffectLines(server, changes, input)),
     ...lostKeysLines(changes, input.target.definitions),
     ...hostnameLines(changes, input),

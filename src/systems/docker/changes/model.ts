@@ -8,6 +8,7 @@ import type {
   ObjectChange,
 } from '../../../core/model/changeTypes';
 import { conflictPolicyOf } from '../../../core/model/restoreChoices';
+import type { SnapshotReport } from '../../../core/ports';
 import type { RestoreRecord } from '../../../core/model/restoreRecord';
 import type { AnswerName } from '../../../core/model/planCodes';
 import type { DatabaseDump, Definition, DefinitionKind, SwarmManifest } from '../archive/layout';
@@ -27,6 +28,8 @@ export interface RestoreSource {
   dumps: ReadonlyMap<string, SourceContent>;
   /** Values of secrets that the backup has, by the secret's ID, in base64. */
   secrets: Readonly<Record<string, string>>;
+  /** The tables of its database servers. */
+  saved?: Pick<SnapshotReport, 'tables' | 'databases'>;
   /** What the target stores the volumes and folders on, by their IDs, if it was asked. See `storageOf`. */
   storage?: ReadonlyMap<string, Storage>;
 }

@@ -31,7 +31,7 @@ const ONLY_SOME_FILES = {
  */
 export function buildRestoreSource(
   head: SwarmHead,
-  { facts, amounts }: SnapshotReport,
+  { facts, amounts, tables, databases }: SnapshotReport,
   choices: RestoreChoices = {},
 ): RestoreSource {
   if (head.sha256 !== facts['headSha256']) {
@@ -67,14 +67,16 @@ export function buildRestoreSource(
   for (const content of contents.values())
     if (manifest.mode === 'live' || readLive.includes(content.folder)) content.isReadLive = true;
   // A rehearsal starts its databases elsewhere.
-  for (const dump of answeredYes(choices, WITHOUT_CONTAINERS) ? [] : loadsOf(manifest, facts)) {
+  const hasServers = !answeredYes(choices, WITHOUT_CONTAINERS);
+  for (const dump of hasServers ? loadsOf(manifest, facts) : []) {
     const content = contents.get(dump.database.place);
     if (content === undefined) continue;
     const cut = refusedOf(dump.folder);
     if (cut === undefined) content.loads = [...(content.loads ?? []), dump];
     else if (!dump.database.hasFiles) content.refused ??= cut;
   }
-  return { manifest, definitions, names: nameMapOf(definitions), contents, dumps, secrets };
+  const saved = hasServers ? defined({ tables, databases }) : {};
+  return { manifest, definitions, names: nameMapOf(definitions), contents, dumps, secrets, saved };
 }
 
 /** Lists the dumps and logs that a restore loads into their places. */

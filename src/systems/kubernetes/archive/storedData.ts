@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { type DataContent, incrementalDataSchema } from '../../../core/model/incrementalData';
 import type { CoverageRule, WalkedData } from '../../../core/ports';
 import { dumpContentsSchema, storedDatabaseSchema } from '../../../databases/record';
+import { hasUnloggedRows } from '../../../databases/unloggedRows';
 import { snapshotErrors } from '../../../archives/snapshotErrors';
 import { serverPodSchema } from '../objects/containers';
 import { nameSchema } from '../objects/object';
@@ -128,7 +129,13 @@ export function walkedDataOf({ incremental, volumes, logs = [] }: StoredData): W
 
 /** The servers, for `tablesByServer` and `serverRules`. */
 export function readServersOf(data: StoredData | undefined) {
+  const stopped = data?.volumes
+    .filter(({ wasInUse, pausedBy = 'stop' }) => !wasInUse && pausedBy === 'stop')
+    .map(volumeId);
   return serversOf(data).map((server) => ({
+    keepsUnlogged:
+      stopped?.includes(server.database.place) === true ||
+      loadsOf(data, server.database.place).some(hasUnloggedRows),
     id: dumpId(server),
     database: server.database,
     isLoaded: !server.database.hasFiles,

@@ -14,7 +14,9 @@ import { isWritten, type SourceObject, type Step } from '../step';
 import { podSpecOf } from '../../objects/pods';
 import {
   contentOf,
+  databaseDumpsOf,
   dumpId,
+  readServersOf,
   serversOf,
   type StoredData,
   type StoredVolume,
@@ -29,7 +31,9 @@ import { planReplicas, type Replica } from './replicas';
 import { planFill } from './planFill';
 import { isActive, replacesData, type DataPlanning, type Fill } from './fill';
 import { startedPlaces } from './startGuard';
-import { linkedPlaceLines, serverFileLines } from '../../../../databases/files/linkedPlaces';
+import { tablesByServer } from '../../../../databases/backup/serverTables';
+import { linkedPlaceLines } from '../../../../databases/files/linkedPlaces';
+import { serverFileLines } from '../../../../databases/files/serverFileLines';
 import { isNew } from '../mark';
 import { STORAGE_CLASS_QUESTION } from '../plan/lines';
 
@@ -154,7 +158,12 @@ export async function planData(
   const items = [
     ...linesOf(stored, active, reloads, unloaded.map(dumpId).map(changeOf)),
     ...linkedPlaceLines(servers, written),
-    ...serverFileLines([...servers, ...logs], written),
+    ...serverFileLines([...servers, ...logs], written, {
+      tables: tablesByServer(readServersOf(stored)),
+      databases: Object.fromEntries(
+        databaseDumpsOf(stored).map((dump) => [dumpId(dump), dump.contents]),
+      ),
+    }),
     ...databaseLines(active, reloads.filter(isActive), planning.choices),
   ];
   return { fills, reloads, loads, replicas, items };
