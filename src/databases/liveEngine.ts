@@ -98,8 +98,10 @@ export interface Finding {
   exists: boolean;
   rows: RowChanges;
   obstacles: Obstacle[];
-  /** Sentences about what else changes, or does not come back. */
+  /** Sentences about what else changes. */
   notes: string[];
+  /** Sentences about saved values that do not come back, with the restore that has them. The user must accept them. */
+  losses?: string[];
   /** Sentences about what happens during the load, or should come back too. The result does not repeat them. */
   promises?: string[];
   /** An interrupted load has left work, so equal rows do not mean that it is restored. */

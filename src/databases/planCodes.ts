@@ -3,6 +3,7 @@ export const databasePlanCodes = {
     afterRestore: 'A database needs your attention after the restore.',
     dumpInstead: 'A dump can be loaded instead of the files.',
     followers: 'Replicas or subscribers will stop following a database.',
+    inexact: 'A dump or a table does not bring back all saved values.',
     lenient: 'Errors are ignored while a dump is loaded.',
     load: 'Databases are loaded from dumps before anything starts.',
     lostKeys: 'A key-value store that saves nothing has to stop, and would lose its keys.',

@@ -3,7 +3,7 @@ import type { LiveLoadChange, RowChanges } from '../../core/model/changeTypes';
 import { TABLES_FORMAT } from '../../core/model/dumpId';
 import type { ConflictPolicy, RestoreChoices } from '../../core/model/model';
 import type { PlanLine } from '../../core/model/plan';
-import { blocker, warning } from '../../core/model/planLines';
+import { blocker, unlessAccepted, warning } from '../../core/model/planLines';
 import { conflictPolicyOf } from '../../core/model/restoreChoices';
 import { hasSchemas } from '../../core/model/tablePaths';
 import { rowNounOf } from '../../core/model/tableNouns';
@@ -180,6 +180,14 @@ function replacementText(
 }
 
 export const shortName = (table: string) => table.replace(/^public\./, '');
+
+export function lossLines({ requested, change, finding }: Decided, choices: RestoreChoices) {
+  const { losses = [], obstacles } = finding;
+  if (losses.length === 0 || obstacles.length > 0 || change.action === 'cannot') return [];
+  const title = `${shortName(requested.table ?? requested.database)} does not come back as it was saved`;
+  const line = blocker('database.inexact', title, losses.join(' '), { acceptable: true });
+  return [unlessAccepted(line, choices.accept)];
+}
 
 /** An obstacle is a line, so that the user can still choose another way for the change itself. */
 export function linesOf(decided: Decided, instead: NonNullable<PlanLine['instead']>): PlanLine[] {

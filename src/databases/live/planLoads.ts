@@ -15,6 +15,7 @@ import {
   copyNameOf,
   linesOf,
   loadOf,
+  lossLines,
   listRequestedParts,
   type Decided,
   type RequestedPart,
@@ -120,6 +121,8 @@ export async function planLoads(planning: Planning, context: RunContext): Promis
     own.unusedName = await findUnusedName(own.requested, own.batch);
   const decided = plan.decided.map((own) => withSavedTablesOnly(own, content));
   const lines = decided.flatMap((own) => linesOf(own, offersOf(own, decided, choices)));
+  // Going back must not be refused for what the replaced table had.
+  if (!isSafetyBackup) lines.push(...decided.flatMap((own) => lossLines(own, choices)));
   return { changes, items: [...plan.items, ...lines], batches: plan.batches };
 }
 

@@ -1,7 +1,8 @@
 import type { RestoreChoices } from '../../core/model/model';
 import type { PlanLine, ListedQuestion } from '../../core/model/plan';
-import { info, warning } from '../../core/model/planLines';
+import { blocker, info, unlessAccepted, warning } from '../../core/model/planLines';
 import { truncatedListText } from '../../text/figures';
+import type { StoredDatabase } from '../record';
 
 /** The key of the plan's answer with which a load continues after errors. */
 const LENIENT_ANSWER = 'ignoreLoadErrors';
@@ -32,6 +33,23 @@ export function loadLine(names: readonly string[], choices: RestoreChoices): Pla
     'If the dump contains users, they get their passwords of that time. The first error ends a load.',
     { questions: [question] },
   );
+}
+
+/** Refuses dumps that are known to change values. */
+export function inexactDumpLines(
+  dumps: readonly { database: Pick<StoredDatabase, 'place' | 'caveat'> }[],
+  { accept }: RestoreChoices,
+): PlanLine[] {
+  return dumps.flatMap(({ database: { place, caveat } }) => {
+    if (caveat === undefined) return [];
+    const line = blocker(
+      'database.inexact',
+      `The dump of the database in ${place} is not exact: ${caveat}`,
+      `Its files are exact, if the backup has read them in a pause or with a log. Restore ${place} for the same version of the server, or accept the changed values.`,
+      { acceptable: true },
+    );
+    return unlessAccepted(line, accept);
+  });
 }
 
 /** A load that has skipped statements is no success, although its server starts. */

@@ -24,6 +24,7 @@ export const kubernetesPlanCodes = {
     newClaims: 'New claims are filled before they are used.',
     newNamespace: "The server can't check objects before their namespace exists.",
     newVolume: 'Volumes will be empty.',
+    noContext: 'The backup is of another cluster, and the configuration names no context.',
     notInBackup: 'The backup does not contain a selected path.',
     notInSafetyBackup: 'The safety backup will lack objects that the undo changes.',
     oldNamespace: 'Some objects still name the original namespace.',

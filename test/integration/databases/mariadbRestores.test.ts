@@ -38,6 +38,13 @@ describe('Dumps and restores of MariaDB', () => {
       /six\s+digits/,
     );
     assert.match(await statusAfter('INSERT INTO places VALUES (1234567)'), /six\s+digits/);
+    const { code, out, err } = await machine().tryRestore(
+      await machine().backUp(),
+      '--only',
+      `dump/${DB}/mariadb`,
+    );
+    assert.equal(code, 3, out + err);
+    assert.match(out + err, /is not exact[^]*--accept database\.inexact/);
   });
 
   it('is read as files if no dump could stand for them', async () => {

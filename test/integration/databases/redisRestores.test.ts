@@ -53,13 +53,15 @@ describe('Redis', () => {
     assert.equal(await ask(machine(), server, 'exists a b c'), '3');
   });
 
-  it('names a cache that has to stop, and gets its keys back after the advised SAVE', async () => {
+  it('refuses to stop a cache, and gets its keys back after the advised SAVE', async () => {
     await start(`command: [--save, '', --requirepass, a s3cret]`);
     const backup = await machine().backUp();
-    await ask(machine(), server, 'set job waiting\nsave');
     const replace = ['--only', 'volume/node1/shop_db', '--conflict', 'replace'];
-    const printed = await machine().restore(backup, ...replace);
-    assert.match(printed, /\bSAVE\b/);
+    await ask(machine(), server, 'set job waiting\nsave');
+    const refused = await machine().tryRestore(backup, ...replace);
+    assert.equal(refused.code, 3);
+    assert.match(refused.out + refused.err, /\bSAVE\b/);
+    const printed = await machine().restore(backup, ...replace, '--accept', 'database.lostKeys');
     const [, safetyBackup = ''] = /restore (\S+) --go-back/.exec(printed) ?? assert.fail(printed);
     const back = await machine().cli.run(['restore', safetyBackup, '--go-back', '--yes']);
     assert.equal(back.code, 0, back.out + back.err);

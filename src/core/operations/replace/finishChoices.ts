@@ -60,3 +60,8 @@ export function replacing(way: WayOut, places: readonly Place[]): WayOut {
   for (const { change } of places) if (change !== undefined) conflicts[change] = 'replace';
   return { ...way, choices: { ...way.choices, conflicts } };
 }
+
+/** Going back writes the same files and stops the same programs, so it accepts what the restore has accepted about them. */
+export function acceptedAgain({ accept = [] }: RestoreChoices = {}): string[] {
+  return accept.filter((code) => code === 'core.databaseFiles' || code === 'database.lostKeys');
+}

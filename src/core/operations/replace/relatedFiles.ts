@@ -56,11 +56,6 @@ export async function databaseFolderLines(
   return [];
 }
 
-/** Going back writes the same files, so it accepts what the restore has accepted about them. */
-export function acceptedForFiles({ accept = [] }: RestoreChoices = {}): string[] {
-  return accept.filter((code) => code === 'core.databaseFiles');
-}
-
 /** The restore that works where single files of a database do not. */
 export function wholePlaceOffer(place: string): NonNullable<PlanLine['instead']> {
   const only = [selectorOfId(place)];

@@ -14,7 +14,7 @@ import { defined } from '../../util/defined';
 import { endsMark } from './marks';
 import { distinct } from '../../util/distinct';
 import { needsWayOut } from '../../model/needsWayOut';
-import { acceptedForFiles } from './relatedFiles';
+import { acceptedAgain } from './finishChoices';
 
 /** The code of the warning that names the ways out of an earlier restore. */
 export const UNFINISHED_RESTORE_CODE = 'core.unfinishedRestore';
@@ -99,7 +99,7 @@ function backToSafetyBackup(
     return (hasOnlyFiles ? savedFiles : savedAs) ?? [];
   });
   if (!safetyBackup || paths.length === 0) return [];
-  const accept = acceptedForFiles(finish?.choices);
+  const accept = acceptedAgain(finish?.choices);
   if (extended.length > 0) accept.push('core.halfRestoredBackup');
   const choices: RestoreChoices = {
     only: [...paths.map(selectorOfId), ...objects],

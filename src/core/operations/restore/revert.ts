@@ -10,8 +10,7 @@ import {
   selectorOf,
   selectorOfId,
 } from '../../model/restoreChoices';
-import { replacingOnly } from '../replace/finishChoices';
-import { acceptedForFiles } from '../replace/relatedFiles';
+import { acceptedAgain, replacingOnly } from '../replace/finishChoices';
 
 /** How to return to the state before a restore. `stays` has the objects that the restore created, and that are kept. */
 export type Revert = { safetyBackup: string; stays: string[] } & (
@@ -45,6 +44,8 @@ export function revertOf(
   if (safetyBackup === undefined)
     return "There is no safety backup, so this restore can't be reverted.";
   if (isHostedPlan(plan) || !plan.changes) return { by: 'restore', safetyBackup, stays: [] };
+  const accept = acceptedAgain(plan.choices);
+  const accepted = accept.length > 0 && { accept };
   const created = written.filter(({ action }) => action === 'create');
   const updated = written.filter(
     (change) =>
@@ -59,12 +60,17 @@ export function revertOf(
     if (only === undefined)
       return "A single database can't be reverted: restoring the safety backup rewinds all databases of its server.";
     const stays = created.map(writtenId);
-    return { by: 'restore', safetyBackup, stays, choices: { conflict: 'replace', only } };
+    return {
+      by: 'restore',
+      safetyBackup,
+      stays,
+      choices: { conflict: 'replace', only, ...accepted },
+    };
   }
   // Such a safety backup has only the written files, and knows which of them did not exist.
   if (plan.safetyScope?.files !== undefined) {
     const stays = created.filter((change) => revertedByOf(change) !== 'restore').map(writtenId);
-    return { by: 'restore', safetyBackup, stays, choices: { conflict: 'replace' } };
+    return { by: 'restore', safetyBackup, stays, choices: { conflict: 'replace', ...accepted } };
   }
   const canUndo = (change: PlannedChange) => {
     if (undo === undefined) return false;
@@ -84,9 +90,12 @@ export function revertOf(
   // The safety backup can have the data under other names, such as the volumes that a dump was loaded into.
   const hasOthers = scope?.some((part) => !ids.some((id) => `${id}/`.startsWith(part))) === true;
   const choices: RestoreChoices = hasOthers ? { conflict: 'replace' } : revertChoices(updated);
-  const accept = acceptedForFiles(plan.choices);
-  if (accept.length > 0) choices.accept = accept;
-  return { by: 'restore', safetyBackup, stays: created.map(writtenId), choices };
+  return {
+    by: 'restore',
+    safetyBackup,
+    stays: created.map(writtenId),
+    choices: { ...choices, ...accepted },
+  };
 }
 
 function revertChoices(updated: readonly PlannedChange[]): RestoreChoices {

@@ -1,7 +1,8 @@
 /* Redis and Valkey may have their keys only in memory, where no safety backup reaches them. */
 import { stoppedNames } from '../../../core/model/changeGuards';
+import type { RestoreChoices } from '../../../core/model/model';
 import type { PlanLine, PlannedChange } from '../../../core/model/plan';
-import { warning } from '../../../core/model/planLines';
+import { blocker, unlessAccepted } from '../../../core/model/planLines';
 import { isActiveChange } from '../../../core/model/restoreChoices';
 import { listText } from '../../../text/figures';
 import { listAt, textAt, valueAt } from '../../shared/jsonValues';
@@ -34,22 +35,24 @@ function isKeyValueServer(container: Definition): boolean {
   return isServer && !ACTS_ON_OTHERS.test(command);
 }
 
-/** Warns if a plan has to stop a server whose command turns saving off. */
+/** Refuses a plan that has to stop a server whose command turns saving off. */
 export function lostKeysLines(
   changes: readonly PlannedChange[],
   live: readonly Definition[],
+  { accept }: RestoreChoices,
 ): PlanLine[] {
   const stopped = changes.filter(isActiveChange).flatMap(stoppedNames);
   const caches = live
     .filter((user) => stopped.includes(user.name) && savesNothing(user))
     .filter(({ value }) => valueAt(value, 'Spec', 'Mode', 'Replicated', 'Replicas') !== 0);
   if (caches.length === 0) return [];
-  const line = warning(
+  const line = blocker(
     'database.lostKeys',
-    `The keys in ${listText(caches.map(({ name }) => name))} are lost`,
-    'This restore has to stop a server that saves nothing. If you need its keys, send it SAVE first.',
+    `The keys in ${listText(caches.map(({ name }) => name))} would be lost`,
+    'This restore has to stop a server that saves nothing. If you need its keys, send it SAVE first. Then accept this.',
+    { acceptable: true },
   );
-  return [line];
+  return [unlessAccepted(line, accept)];
 }
 
 function savesNothing(user: Definition): boolean {

@@ -7,7 +7,7 @@ import { wholePlaceOffer } from '../../../core/operations/replace/relatedFiles';
 import { listText } from '../../../text/figures';
 import { isDataPath, pathInPlace } from '../../../databases/files/dataFiles';
 import { dumpInsteadLines } from '../../../databases/load/dumpInstead';
-import { loadLine } from '../../../databases/load/loadLine';
+import { inexactDumpLines, loadLine } from '../../../databases/load/loadLine';
 import { chooseStreams } from '../../../databases/load/loadPlan';
 import { isLog, isLogOf } from '../../../databases/record';
 import { textAt } from '../../shared/jsonValues';
@@ -131,9 +131,10 @@ export function loadNotices(changes: readonly PlannedChange[], input: PlanInput)
     ...linkedPlaceLines(servers, changes),
     ...serverFileLines([...servers, ...logs], changes, input.source.saved),
     ...servers.flatMap((server) => serverEffectLines(server, changes, input)),
-    ...lostKeysLines(changes, input.target.definitions),
+    ...lostKeysLines(changes, input.target.definitions, input.choices),
     ...hostnameLines(changes, input),
     ...dumpInsteadLines(retried.flatMap((log) => fallbackOf(log, input.source) ?? [])),
+    ...inexactDumpLines(loads, input.choices),
     ...(names.length === 0 ? [] : [loadLine(names, input.choices)]),
   ];
 }

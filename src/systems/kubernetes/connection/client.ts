@@ -46,6 +46,8 @@ export interface KubernetesClient {
   where: string;
   server: string;
   context: string | undefined;
+  /** As in `Target`. */
+  isByChance?: boolean | undefined;
   /** Of the context, or of the pod. */
   namespace: string | undefined;
   /** Streams a GET. The body of a successful response must be read, to free its connection. */
@@ -97,6 +99,7 @@ export async function openClient(
     where: settings.where,
     server: settings.origin + settings.pathPrefix,
     context: target.context,
+    isByChance: target.isByChance,
     namespace: target.namespace,
     open(request) {
       const attempt = async () => {

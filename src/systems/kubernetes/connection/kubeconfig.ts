@@ -31,6 +31,8 @@ export interface Kubeconfig {
 /** A server, and who connects to it. */
 export interface Target {
   context: string | undefined;
+  /** The context is only the current one of several, which `kubectl config use-context` changes. */
+  isByChance?: boolean;
   namespace: string | undefined;
   cluster: ClusterSettings;
   user: UserSettings;
@@ -108,7 +110,9 @@ export async function resolveTarget(entry: ConnectionEntry, env: Environment): P
   if (cluster === undefined) throw lacks(`cluster "${context.cluster ?? ''}"`);
   if (user === undefined && context.user !== undefined && serverOf(cluster)?.protocol === 'https:')
     throw lacks(`user "${context.user}"`);
-  return { context: name, namespace: context.namespace, cluster, user: user ?? {} };
+  const isByChance = entry.context === undefined && config.clusters.size > 1;
+  const { namespace } = context;
+  return { context: name, namespace, cluster, user: user ?? {}, ...(isByChance && { isByChance }) };
 }
 
 /** Returns the cluster of the pod that this program runs in, if it has a service account's token. */

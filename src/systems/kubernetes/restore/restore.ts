@@ -154,7 +154,7 @@ export function objectRestore(
           ...steps.filter((step) => isWritten(step) && exceptedIds.has(step.id)).map(neededBlocker),
           notFoundWarning(only, changes, snapshot?.unreadablePaths),
           ...(snapshot?.lines(steps, choices) ?? []),
-          ...backupLines(backup, target, { steps, only: choices.only }),
+          ...backupLines(backup, target, { steps, choices, client }),
           ...(await processorLines(cluster, backup.processors, {
             steps,
             writesFiles: fills.some((one) => one.changes.some(isActiveChange)),

@@ -46,7 +46,7 @@ export function undoLines(
         contentsText(guarded),
       ),
     finalized.length > 0 &&
-      warning(
+      toConfirm(
         'kubernetes.controllerDeletes',
         'A controller may delete more than this plan shows',
         `It cleans up after ${truncatedListText(finalized)}, which can delete applications, databases or cloud resources. No safety backup has those. To keep them, leave these objects out.`,

@@ -16,7 +16,7 @@ describe('Exact tables in MySQL', () => {
       `CREATE TABLE events (plain JSON, amount JSON, day JSON); INSERT INTO events VALUES (NULL, NULL, NULL),
         ('{"a": [1.0, 1e300, 0.1, "ö"]}', JSON_ARRAY(1.10), JSON_ARRAY(DATE '2020-01-01'))`,
     );
-    const { notes } = await examine(site, requestOf(await save(site, ['events'])));
-    assert.match(notes, /in the JSON of amount, day come back/);
+    const { losses } = await examine(site, requestOf(await save(site, ['events'])));
+    assert.match(losses, /in the JSON of amount, day come back/);
   });
 });

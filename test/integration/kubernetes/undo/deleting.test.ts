@@ -12,6 +12,7 @@ import { backUp, beforeWriting, codesOf, planUndo, undo, undoActions } from '../
 
 const CONTENTS = 'kubernetes.deleteContents';
 const accept = [CONTENTS];
+const FINALIZERS = { accept: ['kubernetes.controllerDeletes'] };
 
 describe('An undo that deletes Kubernetes objects', () => {
   let cluster: RunningKubernetes;
@@ -107,10 +108,10 @@ describe('An undo that deletes Kubernetes objects', () => {
       );
   });
 
-  it('warns that a controller may delete more', async () => {
+  it('is refused if a controller may delete more', async () => {
     await begin();
     await cluster.create(map('app', { finalizers: ['example.com/prune'] }));
-    assert.deepEqual(codesOf(await planUndo(site, [from]), 'warning'), [
+    assert.deepEqual(codesOf(await planUndo(site, [from]), 'blocker'), [
       'kubernetes.controllerDeletes',
     ]);
   });
@@ -249,7 +250,7 @@ describe('An undo that deletes Kubernetes objects', () => {
       await cluster.request('PATCH', shop, { metadata: { finalizers: null } });
     };
 
-    const plan = await planUndo(site, [from]);
+    const plan = await planUndo(site, [from], FINALIZERS);
     assert.deepEqual(codesOf(plan, 'warning'), [
       'kubernetes.controllerDeletes',
       'kubernetes.contentsUnknown',
@@ -264,7 +265,7 @@ describe('An undo that deletes Kubernetes objects', () => {
     const change = () => cluster.request('PATCH', mapUrl('raced'), { data: { a: 'b' } });
     let aheadMs = 0;
 
-    const { outcomes } = await undo(site, await planUndo(site, [from]), {
+    const { outcomes } = await undo(site, await planUndo(site, [from], FINALIZERS), {
       clock: { now: () => new Date(Date.now() + aheadMs) },
       progress({ phase }) {
         if (phase.startsWith('Waiting for the cluster')) aheadMs += 100_000;

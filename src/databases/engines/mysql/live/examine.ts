@@ -5,7 +5,7 @@ import type { ScriptOutput } from '../../../scripts';
 import { hasOwnRows, isTable } from './catalog';
 import type { Table } from './format';
 import { writtenColumns } from './migration';
-import { completionOf, notesOf, serverObstacles, tableObstacles } from './obstacles';
+import { completionOf, lossesOf, notesOf, serverObstacles, tableObstacles } from './obstacles';
 import { RowChecks } from './rowChecks';
 import { exactValue } from './rows';
 import { runSession, step } from './session';
@@ -60,6 +60,7 @@ export const examine: LiveEngine['examine'] = async (to, request) => {
     const rows = changesOf(saved, sumOf(said, `now ${at}`), figures);
     const related = jobs.find(({ isRelated }) => isRelated);
     const completion = completionOf(work, jobs);
+    const losses = lossesOf(work, jobs);
     const promises = [
       ...(completion ? [completion] : []),
       ...(isWhole && catalog.tables.length > 0 ? [EXCHANGE] : []),
@@ -76,6 +77,7 @@ export const examine: LiveEngine['examine'] = async (to, request) => {
         ...notesOf(work, jobs),
         ...own.filter(({ isNote }) => isNote).map(({ obstacle }) => obstacle.text),
       ],
+      ...(losses.length > 0 && { losses }),
       ...(promises.length > 0 && { promises }),
       ...((completion !== undefined || catalog.isHalfRestored) && { isUnfinished: true }),
     };

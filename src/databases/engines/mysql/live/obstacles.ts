@@ -146,11 +146,6 @@ export function* notesOf(work: PreparedLoad, jobs: readonly Job[]): Generator<st
   if (naming.length > 0)
     yield `These routines or views are not created, because they name ${work.extract.database}: ${namesOf(naming)}.`;
   yield* jobs.flatMap(({ migration }) => migrationNotes(migration));
-  const typedJson = jobs.flatMap(({ name, saved: { rows } }) =>
-    rows.typedJson.map((column) => (isWhole ? `${name}.${column}` : column)),
-  );
-  if (typedJson.length > 0)
-    yield `DECIMAL, date and binary values in the JSON of ${truncatedListText(typedJson)} come back as plain numbers and texts. Only the server's files keep their types.`;
   const adopted = saved.filter((program) =>
     work.programs.filter(isLike(program)).some(({ definer }) => definer !== program.definer),
   );
@@ -167,6 +162,17 @@ export function* notesOf(work: PreparedLoad, jobs: readonly Job[]): Generator<st
   if (catalog.isHalfRestored && !isWhole)
     yield `An interrupted restore has left ${work.database} half restored. Restore the whole database.`;
   if (isWhole) yield* notesOnDatabase(work);
+}
+
+/** As `Finding.losses`. */
+export function lossesOf({ isWhole }: PreparedLoad, jobs: readonly Job[]): string[] {
+  const typedJson = jobs.flatMap(({ name, saved: { rows } }) =>
+    rows.typedJson.map((column) => (isWhole ? `${name}.${column}` : column)),
+  );
+  if (typedJson.length === 0) return [];
+  return [
+    `DECIMAL, date and binary values in the JSON of ${truncatedListText(typedJson)} come back as plain numbers and texts. Only the server's files keep their types.`,
+  ];
 }
 
 /** Says what a load completes of an interrupted one. */

@@ -1,4 +1,4 @@
--- Prints the rows, obstacles and notes of each load, and takes back the definitions that were tried. It needs compare.sql.
+-- Prints the rows, obstacles, notes and losses of each load, and takes back the definitions that were tried. It needs compare.sql.
 SELECT pg_temp.fill_new_columns(false);
 CREATE TEMP TABLE obstacles AS SELECT * FROM pg_temp.obstacles();
 WITH RECURSIVE readers (number, id) AS (
@@ -27,9 +27,16 @@ WITH RECURSIVE readers (number, id) AS (
   FROM pg_temp.loads JOIN pg_temp.pending_keys k ON parent_id = ANY (tree) AND is_valid,
     pg_temp.count_orphans(child_id, child_columns, parent_id, parent_columns) orphans
   WHERE orphans > 0 AND NOT EXISTS (TABLE pg_temp.obstacles)
+), losses (number, text) AS (
+  SELECT number, format('The large objects of %s are missing for %s. Only the whole database has them.', name, pg_temp.rows_text(lacking))
+  FROM (SELECT number, stage, name FROM pg_temp.requested, jsonb_to_recordset(saved -> 'columns') AS c (name text, type text)
+      WHERE type ~ '^oid$|[.]lo$' OFFSET 0) pointers,
+    pg_temp.count_of('%s s WHERE s.%I::oid <> 0 AND NOT EXISTS (SELECT FROM pg_largeobject_metadata WHERE oid = s.%2$I::oid)', stage, name) lacking
+  WHERE lacking > 0
 )
 SELECT jsonb_agg(jsonb_build_object('rows', pg_temp.changes(number),
   'obstacles', ARRAY(SELECT to_jsonb(o) FROM pg_temp.obstacles o WHERE number = q.number),
+  'losses', ARRAY(SELECT text FROM losses WHERE number = q.number),
   'notes', ARRAY(SELECT text FROM notes WHERE number = q.number)) ORDER BY number)
 FROM pg_temp.requested q;
 ROLLBACK;

@@ -42,6 +42,7 @@ const comparison = z.object({
       ),
   ),
   notes: z.array(z.string()),
+  losses: z.array(z.string()),
 });
 const loaded = z.object({ rows: z.number(), problem: z.string().optional() });
 
@@ -112,11 +113,12 @@ async function obstacleOf(client: Client, { loads }: Survey, reason: string): Pr
 
 export async function examineTables(client: Client, request: LoadRequest): Promise<Finding[]> {
   const survey = await surveyTarget(client, request);
-  const findings = survey.loads.map(({ exists, saved, obstacles, notes, promises }) => ({
+  const findings = survey.loads.map(({ exists, saved, obstacles, notes, losses, promises }) => ({
     exists,
     rows: { saved: saved.rows, now: 0 },
     obstacles,
     notes,
+    losses,
     promises,
   }));
   try {
@@ -128,6 +130,7 @@ export async function examineTables(client: Client, request: LoadRequest): Promi
       ...finding,
       ...compared[index],
       notes: [...finding.notes, ...(compared[index]?.notes ?? [])],
+      losses: [...finding.losses, ...(compared[index]?.losses ?? [])],
     }));
   } catch (error) {
     const obstacles = [await obstacleOf(client, survey, refusalOf(error))];

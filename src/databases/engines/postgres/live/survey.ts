@@ -100,9 +100,6 @@ function planLoad(load: Target, all: readonly Target[], absent: Absent, isOtherS
   const titles = dependents.flatMap(({ title }) => title ?? []);
   if (absent.schemas.includes(saved.schema)) titles.unshift(`schema ${saved.schema}`);
   const roleNames = roles.map(({ name }) => name);
-  const pointers = saved.columns
-    .filter(({ type }) => /^oid$|\.lo$/.test(type))
-    .map(({ name }) => name);
   const modeIfExists = load.mode === 'add' ? 'add' : 'replace';
   if (load.isRelated && !exists) obstacles.push(lacks(`${saved.name} is missing.`));
   return {
@@ -123,10 +120,10 @@ function planLoad(load: Target, all: readonly Target[], absent: Absent, isOtherS
     strangers: strangers.map(({ name }) => name),
     obstacles: [...obstacles, ...nameObstacles(load.copyAs)],
     promises: listNotes('These come back with it', titles),
-    notes: [
-      ...listNotes('The tables that inherit from it are not restored with it', heirs),
-      ...listNotes('Only the whole database has the large objects of these columns', pointers),
-      ...roleNotes(roleNames, isOtherServer),
-    ],
+    notes: roleNotes(roleNames, isOtherServer),
+    losses: listNotes(
+      'Select these tables too, which inherit from it and have some of its rows',
+      heirs,
+    ),
   };
 }

@@ -11,7 +11,7 @@ import type {
 import { isActiveChange, isChosen, selectorOfId } from '../../../../core/model/restoreChoices';
 import { defined } from '../../../../core/util/defined';
 import { listText, truncatedListText } from '../../../../text/figures';
-import { loadLine } from '../../../../databases/load/loadLine';
+import { inexactDumpLines, loadLine } from '../../../../databases/load/loadLine';
 import {
   loadReason,
   singleDatabaseLine,
@@ -128,7 +128,11 @@ export async function planDatabases(
       ...active.flatMap(({ dump }) =>
         unnamedMountLines(dump, ownersOf(dump, planning).live?.value),
       ),
-      ...lostKeysLines(changes, live.target.definitions),
+      ...inexactDumpLines(
+        active.map(({ dump }) => dump),
+        choices,
+      ),
+      ...lostKeysLines(changes, live.target.definitions, choices),
       ...linkedPlaceLines(databaseDumpsOf(source.manifest), changes),
       singleDatabaseLine(alone),
     ),

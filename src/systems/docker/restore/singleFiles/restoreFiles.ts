@@ -163,7 +163,7 @@ export async function planFiles(
     conflictPolicies: replaces ? ['replace', 'skip'] : ['skip', 'replace'],
     items: [
       ...stoppedForFilesLines(planned),
-      ...lostKeysLines(stops, volumes.live.target.definitions),
+      ...lostKeysLines(stops, volumes.live.target.definitions, choices),
       ...volumes.sparse.lines,
       info('swarm.rest', 'All other files stay as they are'),
       ...items,

@@ -11,7 +11,7 @@ import {
   markedPlaces,
 } from '../../../../core/model/restoreRecord';
 import { dumpInsteadLines } from '../../../../databases/load/dumpInstead';
-import { loadLine } from '../../../../databases/load/loadLine';
+import { inexactDumpLines, loadLine } from '../../../../databases/load/loadLine';
 import {
   loadReason,
   placeOfLoad,
@@ -137,13 +137,18 @@ export function databaseLines(
   reloads: readonly Reload[],
   choices: RestoreChoices,
 ): PlanLine[] {
-  const names = [...fills.flatMap(({ databases }) => databases), ...reloads]
-    .filter(({ dump }) => !isLog(dump.database))
-    .map(({ dump }) => `${dump.namespace}/${dump.workload}`);
+  const dumps = [...fills.flatMap(({ databases }) => databases), ...reloads]
+    .map(({ dump }) => dump)
+    .filter(({ database }) => !isLog(database));
+  const names = dumps.map(({ namespace, workload }) => `${namespace}/${workload}`);
   const alone = reloads.flatMap(({ only, content, dump }) =>
     only ? [] : dump.contents.databases.map((name) => `${content.id}/${name}`),
   );
-  return applicableLines(names.length > 0 && loadLine(names, choices), singleDatabaseLine(alone));
+  return applicableLines(
+    ...inexactDumpLines(dumps, choices),
+    names.length > 0 && loadLine(names, choices),
+    singleDatabaseLine(alone),
+  );
 }
 
 export function fallbackLines(

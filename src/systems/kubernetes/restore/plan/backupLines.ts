@@ -1,6 +1,11 @@
-import type { ItemSelector } from '../../../../core/model/model';
+import type { ItemSelector, RestoreChoices } from '../../../../core/model/model';
 import type { PlanLine } from '../../../../core/model/plan';
-import { applicableLines, warning } from '../../../../core/model/planLines';
+import {
+  applicableLines,
+  blocker,
+  unlessAccepted,
+  warning,
+} from '../../../../core/model/planLines';
 import { type ClusterIdentity, readIdentity } from '../../api/identity';
 import { isSameCluster } from '../../api/sameCluster';
 import type { Gap } from '../../archive/layout';
@@ -9,9 +14,9 @@ import { matches } from '../../archive/selection';
 import type { KubernetesClient } from '../../connection/client';
 import { parsePath } from '../../objects/paths';
 import type { SourceFacts } from '../sources';
-import { isWritten, type SourceObject, type Step } from '../step';
+import { isWritten, OUTSIDE_ANSWER, type SourceObject, type Step } from '../step';
 import { idsText } from './lines';
-import { namesDisk } from './storage';
+import { writesToDisk } from './storage';
 import { managerOf } from './outside';
 
 /** A tenant can tell the cluster only by a namespace of its own that exists. */
@@ -36,15 +41,21 @@ export async function readTarget(
   return target;
 }
 
+interface Restore {
+  steps: readonly Step[];
+  choices: RestoreChoices;
+  client: Pick<KubernetesClient, 'context' | 'isByChance'>;
+}
+
 /** Says if a backup is from another cluster, or lacks a part of what is selected. */
 export function backupLines(
   { header, summary }: SourceFacts,
   current: ClusterIdentity,
-  { steps, only }: { steps: readonly Step[]; only?: readonly ItemSelector[] | undefined },
+  restore: Restore,
 ): PlanLine[] {
-  const gaps = summary.gaps.filter((gap) => affects(gap, only));
+  const gaps = summary.gaps.filter((gap) => affects(gap, restore.choices.only));
   return [
-    ...originLines(header.cluster, current, steps),
+    ...originLines(header.cluster, current, restore),
     ...describeGaps(gaps, header).map(({ text }) =>
       warning(
         'kubernetes.gap',
@@ -55,27 +66,42 @@ export function backupLines(
   ];
 }
 
-function originLines(origin: ClusterIdentity, current: ClusterIdentity, steps: readonly Step[]) {
+function originLines(
+  origin: ClusterIdentity,
+  current: ClusterIdentity,
+  { steps, choices: { accept, answers }, client }: Restore,
+) {
   const isSame = isSameCluster(origin, current);
   if (isSame === true) return [];
+  const hasSameAddress = origin.server === current.server;
+  const isOriginGone = hasSameAddress || answers?.[OUTSIDE_ANSWER] === 'takeOver';
   const disks = steps.filter(
-    (step) => isWritten(step) && !step.live && !managerOf(step) && namesDisk(step, false),
+    (step) => isWritten(step) && !step.live && !managerOf(step) && writesToDisk(step, false),
   );
   return applicableLines(
+    client.isByChance &&
+      !hasSameAddress &&
+      blocker(
+        'kubernetes.noContext',
+        `This would restore into ${current.server}, only because ${client.context} is the current context`,
+        'Set "context" for this cluster in the configuration.',
+      ),
     warning(
       'kubernetes.otherCluster',
       `The backup ${isSame === false ? 'is' : 'may be'} from another cluster`,
-      origin.server === current.server
+      hasSameAddress
         ? `It was made of another cluster that had the address ${origin.server}.`
         : `It was made of ${origin.server}, and is restored into ${current.server}.`,
     ),
     disks.length > 0 &&
-      warning(
+      !isOriginGone &&
+      blocker(
         'kubernetes.sharedDisks',
         'Both clusters would use the same disks',
-        `${idsText(disks)}. Each cluster could overwrite or delete the other's data. If the other cluster still runs, leave these objects out.`,
+        `${idsText(disks)}. Each cluster could overwrite or delete the other's data. Leave these objects out, or accept this if the other cluster is gone.`,
+        { acceptable: true },
       ),
-  );
+  ).map((line) => unlessAccepted(line, accept));
 }
 
 /** The steps of claims say themselves what happens to their data. */

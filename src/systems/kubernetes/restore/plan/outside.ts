@@ -8,7 +8,7 @@ import type { Planning } from '../planning';
 import { isRenamed } from '../rename/rename';
 import { isWritten, note, omit, OUTSIDE_ANSWER, type Step } from '../step';
 import { idsText } from './lines';
-import { namesDisk } from './storage';
+import { writesToDisk } from './storage';
 import { defined } from '../../../../core/util/defined';
 import { stringifyExact } from '../../../shared/exactJson';
 
@@ -54,7 +54,7 @@ export function managerOf(step: Step): string | undefined {
   const { resource, wanted, live, isCopy } = step;
   if (isCopy !== true) return undefined;
   if (resource.id === VOLUMES.id)
-    return !live && namesDisk(step, false) ? 'shared disks' : undefined;
+    return !live && writesToDisk(step, false) ? 'shared disks' : undefined;
   if (!isCustom(resource)) return undefined;
   const group = groupOf(resource.apiVersion);
   const has = (...path: string[]) => valueAt(wanted, ...path) !== undefined;

@@ -1,5 +1,5 @@
 import type { PlanLine } from '../../../../core/model/plan';
-import { warning } from '../../../../core/model/planLines';
+import { blocker, unlessAccepted, warning } from '../../../../core/model/planLines';
 import type { PlanCode } from '../../../../core/model/planCodes';
 import { truncatedListText } from '../../../../text/figures';
 import { stringifyExact } from '../../../shared/exactJson';
@@ -10,17 +10,33 @@ import { Refusal } from '../../cluster/cluster';
 import { isRenamed } from '../rename/rename';
 import { isWritten, type Step } from '../step';
 import type { Planning } from '../planning';
-import { namesDisk } from './storage';
+import { managerOf } from './outside';
+import { writesToDisk } from './storage';
+
+/** How the address of a Service names its namespace. */
+const ADDRESS_FORMS = ['.NAME.svc', '.NAME:'];
+/** A field or a selector, or by chance the end of any name. */
+const OTHER_FORMS = ['.NAME"', 'namespace":"NAME"', 'metadata.name":"NAME"'];
 
 /** What a namespace under another name still shares with the original. */
 export async function renameLines(planning: Planning): Promise<PlanLine[]> {
   const steps = planning.steps.filter((step) => isWritten(step) && isRenamed(step));
   const hosts: string[] = [];
   for (const step of steps) hosts.push(...(await sharedHosts(step, planning)));
+  const naming = steps.filter((step) => namesOriginal(step, OTHER_FORMS));
+  const connecting = steps.filter((step) => namesOriginal(step, ADDRESS_FORMS));
   const line = (code: PlanCode, title: string, names: string[], advice: string) =>
     names.length === 0
       ? []
       : [warning(code, title, `${truncatedListText([...new Set(names)])}. ${advice}`)];
+  /** The copy would change the original's data, or get its requests. */
+  const refusal = (...parts: Parameters<typeof line>) =>
+    line(...parts).map(({ title, detail }) =>
+      unlessAccepted(
+        blocker(parts[0], title, detail, { acceptable: true }),
+        planning.choices.accept,
+      ),
+    );
   return [
     ...line(
       'kubernetes.existingNamespace',
@@ -28,11 +44,11 @@ export async function renameLines(planning: Planning): Promise<PlanLine[]> {
       await existingNamespaces(steps, planning),
       'The restored objects will mix with its contents, and use its Secrets, ConfigMaps and claims of the same names. Choose another name to keep them apart.',
     ),
-    ...line(
+    ...refusal(
       'kubernetes.sharedHosts',
-      'Both namespaces will serve the same hosts',
+      'Both namespaces would serve the same hosts',
       hosts,
-      'Leave these objects out, or requests may reach the new namespace.',
+      'Requests may then reach the new namespace. Leave these objects out, or change them with a patch.',
     ),
     ...line(
       'kubernetes.sharedObjects',
@@ -40,17 +56,17 @@ export async function renameLines(planning: Planning): Promise<PlanLine[]> {
       steps.flatMap(({ shared }) => shared ?? []),
       'They stay with the original release, and "helm upgrade" of the new one fails until they get other names.',
     ),
-    ...line(
+    ...refusal(
       'kubernetes.sharedMounts',
-      'Both namespaces will mount the same folders or disks',
-      steps.filter((step) => namesDisk(step, true)).map(({ id }) => id),
-      'Leave these objects out if they write data.',
+      'Both namespaces would write to the same folders or disks',
+      steps.filter((step) => !managerOf(step) && writesToDisk(step, true)).map(({ id }) => id),
+      'Leave these objects out, or change them with a patch.',
     ),
-    ...line(
+    ...(connecting.length > 0 ? refusal : line)(
       'kubernetes.oldNamespace',
       'Some objects still name the original namespace',
-      steps.filter(namesOriginal).map(({ id }) => id),
-      "Leave them out if they must not reach the original's Services or objects.",
+      [...connecting, ...naming].map(({ id }) => id),
+      "The copy may then change the original's data. Leave them out, or change them with a patch.",
     ),
   ];
 }
@@ -91,8 +107,7 @@ async function sharedHosts({ id, ref, resource, wanted }: Step, planning: Planni
     .map((host) => `${host} (${id})`);
 }
 
-/** Whether the object still names its original namespace: in a DNS name, a field or a selector. */
-function namesOriginal({ id, ref, wanted }: Step): boolean {
+function namesOriginal({ id, ref, wanted }: Step, forms: readonly string[]): boolean {
   const name = parsePath(id)?.namespace;
   if (name === undefined) return false;
   const values = ref.resource === 'secrets' ? Object.values(objectAt(wanted, 'data')) : [];
@@ -102,12 +117,5 @@ function namesOriginal({ id, ref, wanted }: Step): boolean {
   ]
     .join('\n')
     .toLowerCase();
-  const forms = [
-    `.${name}.svc`,
-    `.${name}:`,
-    `.${name}"`,
-    `namespace":"${name}"`,
-    `metadata.name":"${name}"`,
-  ];
-  return forms.some((form) => text.includes(form));
+  return forms.some((form) => text.includes(form.replace('NAME', name)));
 }

@@ -31,16 +31,23 @@ async function mayGetVolume(name: string, planning: Planning): Promise<boolean> 
 }
 
 /**
- * Whether it names a disk itself, instead of through a claim.
+ * Whether it may write to a disk that it names itself, instead of through a claim.
  *
  * @param onSameNodes the folders of nodes count too
  */
-export function namesDisk({ ref, wanted }: Step, onSameNodes: boolean): boolean {
+export function writesToDisk({ ref, wanted }: Step, onSameNodes: boolean): boolean {
   const has = (volume: unknown, types: string[]) =>
     types.some((type) => valueAt(volume, type) !== undefined);
   if (ref.resource === VOLUMES.id)
     return onSameNodes || !has(wanted['spec'], ['hostPath', 'local']);
-  return listAt(podSpecOf(wanted), 'volumes').some((volume) =>
-    has(volume, onSameNodes ? [...NETWORK_DISKS, 'hostPath'] : NETWORK_DISKS),
+  const spec = podSpecOf(wanted);
+  const written = ['containers', 'initContainers']
+    .flatMap((field) => listAt(spec, field))
+    .flatMap((container) => listAt(container, 'volumeMounts'))
+    .flatMap((mount) => (valueAt(mount, 'readOnly') === true ? [] : textAt(mount, 'name')));
+  return listAt(spec, 'volumes').some(
+    (volume) =>
+      written.includes(textAt(volume, 'name')) &&
+      has(volume, onSameNodes ? [...NETWORK_DISKS, 'hostPath'] : NETWORK_DISKS),
   );
 }

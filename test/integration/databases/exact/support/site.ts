@@ -111,6 +111,7 @@ export async function examine(site: Site, request: LoadRequest) {
   return {
     findings,
     obstacles: findings.flatMap(({ obstacles }) => obstacles.map(({ text }) => text)).join(' '),
+    losses: findings.flatMap(({ losses = [] }) => losses).join(' '),
     notes: findings.flatMap(({ notes }) => notes).join(' '),
   };
 }

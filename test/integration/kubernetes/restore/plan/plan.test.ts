@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { copyFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type RunningKubernetes, sharedKubernetes } from '../../../../programs/kubernetes/cluster';
 import { objectOf } from '../../../../support/kubernetes/archives';
 import { textAt, valueAt } from '../../../../../src/systems/shared/jsonValues';
@@ -186,6 +188,48 @@ describe('The plan of a Kubernetes restore @repeatable', () => {
     assert.match(lineOf(plan, 'otherCluster'), /is from another cluster.*other\.invalid/);
     assert.match(lineOf(plan, 'outside'), /plan-disk/);
     assert.match(lineOf(plan, 'gap'), /Secrets are left out/);
+  });
+
+  it("refuses a workload that would write to the other cluster's disk, but not one that reads it", async () => {
+    const site = await siteOf(cluster, 'plan-nfs');
+    const workloadOf = (name: string, readOnly: boolean) => {
+      const spec = idleSpec(name);
+      Object.assign(spec.template.spec, {
+        containers: [
+          { name, image: 'none', volumeMounts: [{ name, mountPath: '/data', readOnly }] },
+        ],
+        volumes: [{ name, nfs: { server: 'filer.invalid', path: '/' } }],
+      });
+      return objectOf('apps/v1/Deployment', `plan-nfs/${name}`, { spec });
+    };
+    const backup = await foreignBackup(
+      site,
+      [namespaceOf('plan-nfs'), workloadOf('reader', true), workloadOf('writer', false)],
+      { cluster: { server: 'https://other.invalid', uid: 'other' } },
+    );
+
+    const line = lineOf(await planRestore(site, backup), 'sharedDisks');
+
+    assert.match(line, /^blocker.*writer/);
+    assert.doesNotMatch(line, /reader/);
+  });
+
+  it("refuses another cluster's backup if the current context of several decides where it goes", async () => {
+    const site = await siteOf(cluster, 'plan-context');
+    const kubeconfig = join(site.folder, 'two-clusters');
+    await copyFile(cluster.kubeconfig, kubeconfig);
+    const config = (...args: string[]) =>
+      cluster.kubectl(['config', '--kubeconfig', kubeconfig, ...args]);
+    await config('set-cluster', 'other', '--server', 'https://other.invalid');
+    const context = (await config('current-context')).trim();
+    const planWith = async (fields: object) => {
+      const own = await siteOf({ kubeconfig }, 'plan-context', fields);
+      const header = { cluster: { server: 'https://other.invalid', uid: 'other' } };
+      return planRestore(own, await foreignBackup(own, [namespaceOf('plan-context')], header));
+    };
+
+    assert.match(lineOf(await planWith({}), 'noContext'), /^blocker.*Set "context"/);
+    assert.equal((await planWith({ context })).possible, true);
   });
 
   it('works for a user with rights in one namespace', async () => {

@@ -79,7 +79,13 @@ describe('Restoring a Kubernetes namespace under another name @repeatable', () =
     const choices = {
       ...only('namespace:rename-old'),
       rename: { 'namespace/rename-old': 'rename-new' },
+      accept: ['kubernetes.sharedHosts', 'kubernetes.oldNamespace'],
     };
+    const { items } = await planRestore(site, backup, { ...choices, accept: [] });
+    assert.deepEqual(
+      items.flatMap(({ severity, code }) => (severity === 'blocker' ? code : [])),
+      choices.accept,
+    );
 
     const { plan } = await restore(site, backup, choices);
 
