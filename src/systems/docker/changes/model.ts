@@ -46,6 +46,8 @@ export interface SourceContent {
   refused?: Refusal;
   /** The number of files and folders whose times an engine can't set. */
   lostTimes?: number;
+  /** The number of its ACLs, if it has any attribute that Docker does not report. Not known for a content in a repository. */
+  acls?: number;
   /** Not known for a content in a repository. */
   sparse?: SparseFiles;
   /** Its programs were not paused. */

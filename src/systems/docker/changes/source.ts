@@ -44,6 +44,7 @@ export function buildRestoreSource(
   const refused = refusalsOf(facts);
   const refusedOf = (folder: string) => refused.find((one) => one.folder === folder);
   const lostTimes = new Map(factLines(facts['lostTimes']).map(parseCountLine));
+  const acls = new Map(factLines(facts['acls']).map(parseCountLine));
   const sparse = new Map(factLines(facts['sparseFiles']).map(parseSparseLine));
   // Content written to an in-memory volume is lost before a container sees it.
   const inMemory = new Set(definitions.flatMap((one) => (isInMemoryVolume(one) ? one.id : [])));
@@ -53,6 +54,7 @@ export function buildRestoreSource(
     const remarks = defined({
       fileBytes: amounts?.[id]?.bytes,
       lostTimes: lostTimes.get(folder),
+      acls: acls.get(folder),
       refused: refusedOf(folder) ?? (manifest.files && ONLY_SOME_FILES),
       sparse: sparse.get(folder),
     });
