@@ -1,7 +1,6 @@
 import { coreErrors } from '../../../core/errors';
-import { parentOf, isExact } from '../../../core/incremental/parent';
+import { parentOf } from '../../../core/incremental/parent';
 import type { NodeRepository, SavedSnapshot, SaveRequest, SaveStop } from '../../../core/ports';
-import { stageOf } from '../../../databases/backup/backUpData';
 import { dataFilePatterns } from '../../../databases/files/dataFiles';
 import type { NoticedDatabases } from '../../../databases/files/noticedDatabases';
 import { lookThroughShell } from '../../../databases/files/rewrittenFiles';
@@ -86,9 +85,7 @@ export async function saveVolume(
         context,
       );
     const watched = own && (reading?.watch(own, stored, confirmedShell) ?? own);
-    const { earlier } = repository;
-    const parents = stageOf([id], servers) === 'logged' ? earlier.filter(isExact) : earlier;
-    let saved = await save({ parent: parentOf([id], parents), stop: watched });
+    let saved = await save({ parent: parentOf([id], repository.earlier), stop: watched });
     while (watched && reading?.awaits(id)) {
       const { snapshot: parent, recent: reread, added } = saved;
       saved = await save({
