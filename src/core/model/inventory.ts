@@ -16,7 +16,7 @@ const serviceUseSchema = z.object({
 });
 
 const amountSchema = z.object({
-  /** Files and links. For a project or a namespace, its objects. */
+  /** Files and links. For a project, a namespace or `objects/KIND`, its objects. */
   files: count,
   bytes: count,
   /** For a folder: where its file system is mounted, if that is known. */
@@ -206,6 +206,8 @@ export interface FoundInventory extends Pick<
 > {
   nodes?: readonly FoundNode[];
   lacking?: (Lack & { cause: LackCause })[];
+  /** Returns what a backup without an inventory has stored, from the `counts` of its manifest. */
+  amountsOf?: (counts: Record<string, number>) => Inventory['stored'];
   /** Whether the configuration leaves something out, also if it no longer exists. */
   isExcluded(id: string): boolean;
   /** Returns today's ID of a place that earlier backups have under another name. */

@@ -1,3 +1,4 @@
+import type { SnapshotReport } from '../model/snapshot';
 import type { BackupScope, ContentsGroup, ItemSelector, Manifest } from '../model/model';
 import type { PlanLine } from '../model/plan';
 import type { BackupPlan, BackupRequest } from './backup';
@@ -58,6 +59,18 @@ export interface PartialBackup {
 export interface Capabilities {
   /** The cause of the gap that a snapshot gets if its own cluster would not load it. */
   unloadableCause?: string;
+  /** The kinds of objects in a snapshot whose loss is reported, by the names that users see. */
+  watchedObjects?: Readonly<
+    Record<
+      string,
+      {
+        /** The name in `SnapshotReport.counts`. */
+        count: string;
+        /** Returns how many of them come and go by themselves. */
+        transient?: (report: SnapshotReport) => number;
+      }
+    >
+  >;
   /** Its clusters have the field `incremental`, and its adapter uses `BackupRequest.repositories`. */
   incremental?: true;
   /** Estimates the bytes of data in a backup within seconds. What is not measured in time is left out. */

@@ -7,6 +7,7 @@ import type { Alarm } from '../model/lossCauses';
 import { renamedId, type NodeNaming } from '../model/nodeRenames';
 import { tablesCanBeLoaded } from '../model/tablePaths';
 import { groupBy } from '../util/groups';
+import { isObjectsId } from './lostObjects';
 import { placeOf } from './movedServices';
 import { canBeNormal } from './normalLosses';
 import {
@@ -67,6 +68,12 @@ const UNSEEN_WORDS: Words = {
   fix: 'Check whether they exist, and restore only what is lost. Start or connect a missing node',
 };
 
+const OBJECT_WORDS: Words = {
+  label: 'most objects are gone',
+  text: 'Most or all of these are gone',
+  fix: 'If this is a loss, restore the cluster',
+};
+
 /** A plan with a line for each file gets slow with more. */
 const MAX_SINGLE_FILES = 20_000;
 
@@ -95,7 +102,8 @@ export function lossReason(
     return movedServicesReason(losses, cluster);
   const { name, mode } = cluster;
   const isUnseen = NEEDS_RESTORE.includes(cause) && losses.some(({ loss }) => loss.isUnseen);
-  const { label, text, fix } = isUnseen ? UNSEEN_WORDS : LOSS_WORDS[cause];
+  const words = areObjects(losses) ? OBJECT_WORDS : LOSS_WORDS[cause];
+  const { label, text, fix } = isUnseen ? UNSEEN_WORDS : words;
   const names = losses.map(({ loss }) => lossText(loss));
   const ids = [...new Set(losses.map(({ loss }) => loss.id))];
   const acknowledge = acknowledgeCause(cluster, ids, cause);
@@ -129,6 +137,9 @@ export function lossReason(
     ),
   };
 }
+
+const areObjects = (losses: readonly KeptLoss[]) =>
+  losses.every(({ loss }) => isObjectsId(loss.id));
 
 /** The same restore would change nothing, and only the user can tell which version of a file matters. */
 function conflictsAdvice(restores: readonly FixAction<'restore'>[], cluster: string): Advice {
@@ -193,6 +204,7 @@ function lossText({
   tables,
   bytes,
 }: Loss): string {
+  if (isObjectsId(id)) return `${id} (had ${files})`;
   if (cause === 'moved') return `${id} (was on ${node ?? 'another node'})`;
   const disks = [mount, ...inner].filter((point) => point !== '/');
   if (cause === 'unmounted' && disks.length > 0) return `${id} (had disks at ${disks.join(', ')})`;
@@ -212,7 +224,7 @@ function keptText(losses: readonly KeptLoss[]): string {
 /** Each names its backup, because a restore would select the newest, which lacks the contents. */
 function restoresOf(cause: Alarm, losses: readonly KeptLoss[]): FixAction<'restore'>[] {
   return keptBackups(losses).flatMap((id): FixAction<'restore'>[] => {
-    if (cause === 'allGone') return [{ type: 'restore', id }];
+    if (cause === 'allGone' || areObjects(losses)) return [{ type: 'restore', id }];
     const paths = new Set(losses.filter(({ keptIn }) => keptIn === id).map(pathOf));
     // Files and whole objects can't be restored together.
     const groups = groupBy([...paths], (path) => path.endsWith('/'));

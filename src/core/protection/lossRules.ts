@@ -19,9 +19,9 @@ interface Change {
 }
 
 /** With fewer files and bytes, large changes are ordinary. */
-const NOTABLE = { files: 10, bytes: 10_000 };
+export const NOTABLE = { files: 10, bytes: 10_000 };
 /** With this share of its size, a place can have its contents back. */
-const NEARLY_ALL = 0.9;
+export const NEARLY_ALL = 0.9;
 
 /** The strongest evidence comes first. */
 const RULES: readonly (readonly [Alarm, (change: Change) => boolean])[] = [

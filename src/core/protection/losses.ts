@@ -3,6 +3,7 @@ import type { Inventory, Loss } from '../model/inventory';
 import { isAlarm, type LossCause } from '../model/lossCauses';
 import type { MovedPlace } from '../ports/backupFolder';
 import { lossIn, sizeOf, type State } from './lossRules';
+import { isObjectsId, objectLossIn } from './lostObjects';
 import { withMovedServices, type Places } from './movedServices';
 
 interface Comparison extends Pick<Places, 'nowAt' | 'unseenUses'> {
@@ -12,6 +13,8 @@ interface Comparison extends Pick<Places, 'nowAt' | 'unseenUses'> {
   now: Inventory['stored'];
   /** What restores have written, oldest first. */
   writes: readonly MovedPlace[];
+  /** What the backups have that were restored since the previous backup. */
+  restored: readonly Inventory['stored'][];
   /** The previous backup is a copy, which does not say what was restored since. */
   hasUnknownWrites: boolean;
   /** Whether the new backup did not try to read a place, or failed to. */
@@ -36,6 +39,12 @@ export function findLosses(earlier: readonly State[], comparison: Comparison): L
     const now = comparison.now[id];
     if (now === undefined)
       return [{ ...was, cause: absenceOf({ ...was, id }, isAllGone, comparison) }];
+    if (isObjectsId(id)) {
+      const restored = comparison.restored.flatMap((amounts) => amounts[id] ?? []);
+      const cause = objectLossIn(was, now, comparison.before[id], restored);
+      const left = Math.min(was.left ?? Infinity, now.files);
+      return cause === undefined ? [] : [{ ...was, cause, left }];
+    }
     // A place that is back on its first node does not miss the other node's files.
     const isBack = moved.some((first) => first.id === was.id && first.node === now.node);
     if (was.isTransient === true || (isBack && was.node !== now.node)) return [];

@@ -30,6 +30,8 @@ type Earlier = Pick<
   | 'incremental'
   | 'incomplete'
   | 'folders'
+  | 'counts'
+  | 'restored'
 > & { vault?: string | undefined };
 
 /** `isEstimated`: an older version has made it, without an inventory. */
@@ -50,7 +52,7 @@ export function nextInventory(
     moves?: readonly MovedPlace[] | undefined;
   } = {},
 ): Inventory {
-  const saved = previousOf(earlier);
+  const saved = previousOf(earlier, found);
   const renames = nextRenames(saved, found, made.created ?? '');
   const namingSince = (time: string) => namingBetween(renames, Date.parse(time));
   const inventoryOf = ({ inventory, created }: Earlier) =>
@@ -115,6 +117,9 @@ export function nextInventory(
     beforeAt: saved?.created ?? '',
     now: Object.fromEntries(amounts),
     writes,
+    restored: earlier
+      .filter(({ restored = '' }) => Date.parse(restored) > Date.parse(saved?.created ?? ''))
+      .map((backup) => backup.inventory?.stored ?? storedByOlderVersion(backup, found)),
     hasUnknownWrites: saved?.vault !== undefined,
     isUnread,
     isUnlabelled,
@@ -146,11 +151,14 @@ export function nextInventory(
 }
 
 /** Returns the backup that a new one is compared with. @param earlier newest first */
-export function previousOf(earlier: readonly Earlier[]): Previous | undefined {
+export function previousOf(
+  earlier: readonly Earlier[],
+  found?: FoundInventory,
+): Previous | undefined {
   const compared = earlier.filter(isCompared);
   const previous = compared.find(({ inventory }) => inventory) ?? compared[0];
   if (previous === undefined) return undefined;
-  const { inventory = { stored: storedByOlderVersion(previous) } } = previous;
+  const { inventory = { stored: storedByOlderVersion(previous, found) } } = previous;
   return { ...previous, inventory, isEstimated: previous.inventory === undefined };
 }
 
@@ -179,7 +187,7 @@ function statesOf(
   const renamed = (state: State): State =>
     wasMoved(state) ? state : { ...renamedAmount(state, naming), id: renamedId(state.id, naming) };
   // Of a folder in an older backup in one file, only the name is known. So it counts if it is missing now.
-  const hasOnlyNames = isEstimated && incremental === undefined;
+  const hasOnlyNames = isEstimated && incremental === undefined && !found.amountsOf;
   const isIndivisible = (place: string) =>
     inventory.databases?.some(({ id, title }) => id === place && title !== SQLITE) === true ||
     folders.some(({ node, path, isFile }) => isFile === true && `folder/${node}${path}` === place);
@@ -199,12 +207,11 @@ function statesOf(
   return [...(inventory.lost ?? []).map(renamed), ...stored];
 }
 
-function storedByOlderVersion({
-  incremental,
-  incomplete = [],
-  folders = [],
-  scope,
-}: Earlier): Inventory['stored'] {
+function storedByOlderVersion(
+  { incremental, incomplete = [], folders = [], scope, counts = {} }: Earlier,
+  found: FoundInventory | undefined,
+): Inventory['stored'] {
+  if (found?.amountsOf) return found.amountsOf(counts);
   const amounts: [string, Amount][] = incremental
     ? incremental.contents.map(({ id, files, links, bytes }) => [
         id,

@@ -20,6 +20,7 @@ import {
 } from './reasons';
 import { lacksOf, unprovedLacks, type RehearsedBackup } from './dumpProof';
 import { lossReason, type KeptLoss } from './lossReasons';
+import { isObjectsId } from './lostObjects';
 import { hasPattern, widerFields, type Selection } from './selection';
 import type { PolicyConfig } from '../config/policy';
 import { isDatabaseId, isDumpId } from '../model/dumpId';
@@ -127,6 +128,7 @@ export function protectionOf(
     ...losses.filter(({ isGone }) => isGone),
     kept(CLUSTER_ID),
     ...Object.keys(stored)
+      .filter((id) => !isObjectsId(id))
       .sort()
       .map((id) => kept(id, stored[id])),
     ...excluded.map((id): Protection => ({ id, state: 'leftOut' })),

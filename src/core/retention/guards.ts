@@ -51,13 +51,12 @@ export function pruneStopOf(
       next: 'Verify it. If it is intact, prune again.',
     };
   }
+  // With inventories, the last backup before a loss is kept until the loss is acknowledged.
+  if (backups.some(({ inventory }) => inventory)) return undefined;
   const before = backups
     .slice(0, -1)
-    .findLast(
-      (backup) =>
-        backup.alike === newest.alike && isUsable(backup) && !hasFilesOfDump(backup, newest),
-    );
-  if (before === undefined || isKeptAsCleared(before, newest)) return undefined;
+    .findLast((backup) => backup.alike === newest.alike && isUsable(backup));
+  if (before === undefined) return undefined;
   const sizeOf = ({ incremental, bytes }: PolicyBackup) => incremental?.size ?? bytes;
   const less = sizeOf(before) - sizeOf(newest);
   if (less * 100 <= sizeOf(before) * smallerBy) return undefined;
@@ -67,18 +66,6 @@ export function pruneStopOf(
     text: `${made} is ${percent}% smaller than the previous one, made ${dates.moment(before.created)}. The limit is ${smallerBy}%.`,
     next: `Check whether data is missing from the cluster. If not, ${another}, or set smallerBy higher.`,
   };
-}
-
-/** A rotated log can be most of a backup. The backup before it is kept, so pruning need not stop. */
-function isKeptAsCleared({ id }: PolicyBackup, { inventory }: PolicyBackup): boolean {
-  return inventory?.lost?.some(({ cause, of }) => cause === 'cleared' && of === id) === true;
-}
-
-/** A server's files are often many times as large as its dump. */
-function hasFilesOfDump({ inventory }: PolicyBackup, newest: PolicyBackup): boolean {
-  return Object.entries(inventory?.stored ?? {}).some(
-    ([id, { isDumped }]) => !isDumped && newest.inventory?.stored[id]?.isDumped,
-  );
 }
 
 /** Why nothing is deleted for now, although the policy would delete something. */

@@ -1,8 +1,17 @@
 import type { Capabilities } from '../../core/ports';
+import { factCount } from '../shared/factCount';
 import { lazy } from '../shared/lazy';
 import { UNLOADABLE } from './planCodes';
 
 export const consulCapabilities: Capabilities = {
+  watchedObjects: {
+    keys: {
+      count: 'KVS',
+      transient: (report) => factCount(report, 'endlessLocks', 'expiringLocks'),
+    },
+    'config-entries': { count: 'ConfigEntry' },
+    policies: { count: 'ACLPolicy' },
+  },
   unloadableCause: UNLOADABLE,
   volatileKinds: ['check', 'session'],
   inside: {

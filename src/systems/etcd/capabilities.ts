@@ -1,7 +1,11 @@
 import type { Capabilities } from '../../core/ports';
+import { factCount } from '../shared/factCount';
 import { lazy } from '../shared/lazy';
 
 export const etcdCapabilities: Capabilities = {
+  watchedObjects: {
+    keys: { count: 'Key', transient: (report) => factCount(report, 'transientKeys') },
+  },
   modes: [
     {
       id: 'consistent',

@@ -1,8 +1,19 @@
 import type { Capabilities } from '../../core/ports';
+import { factCount } from '../shared/factCount';
 import { lazy } from '../shared/lazy';
 import { TREE_GROUPS } from './groups';
 
 export const nomadCapabilities: Capabilities = {
+  watchedObjects: {
+    // Nomad's garbage collection deletes batch jobs and stopped jobs.
+    jobs: {
+      count: 'Job',
+      transient: (report) =>
+        (report.counts['Job'] ?? 0) - factCount(report, 'serviceJobs', 'periodicJobs'),
+    },
+    variables: { count: 'Variables' },
+    policies: { count: 'ACLPolicy' },
+  },
   volatileKinds: ['node'],
   inside: {
     live: 'consistent',

@@ -1,7 +1,12 @@
 import type { Capabilities } from '../../core/ports';
+import { factCount } from '../shared/factCount';
 import { lazy } from '../shared/lazy';
 
 export const vaultCapabilities: Capabilities = {
+  watchedObjects: {
+    secrets: { count: 'EngineEntry', transient: (report) => factCount(report, 'transientEntries') },
+    policies: { count: 'Policy' },
+  },
   secretByName: {
     kind: 'secret',
     prompt: 'Enter the mount and the path of a KV secret, as for "vault kv get".',

@@ -12,6 +12,7 @@ import type {
 } from '../../ports';
 import { confirmNewCluster } from './clusterCheck';
 import { writePlain, writePreEncrypted } from './writeContent';
+import { countedObjects } from '../../protection/lostObjects';
 import { isCompared, nextInventory } from '../../protection/nextInventory';
 import { backupsOf } from '../../backups/backup';
 import { listText } from '../../../text/figures';
@@ -145,7 +146,10 @@ async function takeInventory(
   context: RunContext,
 ): Promise<Manifest['inventory']> {
   const { origin = { kind: 'manual' }, scope } = options;
-  const found = isCompared({ origin, scope }) ? await source.inventory?.(report) : undefined;
+  const { watchedObjects } = deps.definition.capabilities;
+  const take = async () =>
+    watchedObjects ? countedObjects(watchedObjects, report) : source.inventory?.(report);
+  const found = isCompared({ origin, scope }) ? await take() : undefined;
   const databases = found?.databases ?? [];
   if (!options.isRepeated && source.hasMissedPause?.(databases)) throw new MissedPause(databases);
   if (found === undefined) return undefined;

@@ -1,14 +1,17 @@
 import { truncatedListText } from '../../../text/figures';
 import { isSingleDatabase } from '../../model/changeGuards';
+import type { Loss } from '../../model/inventory';
 import { isAlarm } from '../../model/lossCauses';
 import type { Manifest } from '../../model/model';
 import type { PlanLine, PlannedChange, RestorePlan } from '../../model/plan';
-import { applicableLines, warning } from '../../model/planLines';
+import { applicableLines, blocker, unlessAccepted, warning } from '../../model/planLines';
 import type { ClusterDependencies } from '../../ports';
 import { inventoryReasons } from '../../protection/protection';
 import { UNDUMPED } from '../../protection/reasons';
 import { isActiveChange } from '../../model/restoreChoices';
 import { savedDatabasesOf } from './revert';
+
+type Selection = Pick<RestorePlan, 'changes' | 'choices'>;
 
 /** A safety backup has a stopped server's files, with which its databases come back only together. */
 export function wholeServerLines(
@@ -43,6 +46,7 @@ export function wholeServerLines(
 export async function lossLines(
   { backupFolder, name, definition }: ClusterDependencies,
   restored: Manifest | undefined,
+  selection: Selection,
 ): Promise<PlanLine[]> {
   const lacking = (restored?.inventory?.lost ?? []).filter(({ cause }) => isAlarm(cause));
   // The plan reports a backup folder that can't be read.
@@ -58,12 +62,7 @@ export async function lossLines(
     ...undumped.map(({ text }) =>
       warning('core.undumped', 'A database in this backup may be damaged', text),
     ),
-    lacking.length > 0 &&
-      warning(
-        'core.emptied',
-        'This backup was made after data was emptied or unmounted',
-        `An earlier backup has the contents: ${truncatedListText(lacking.map(({ id, of, at }) => `${id} in backup ${of ?? at}`))}.`,
-      ),
+    lacking.length > 0 && emptiedLine(lacking, selection),
     unmounted.length > 0 &&
       warning(
         'core.unmounted',
@@ -71,4 +70,16 @@ export async function lossLines(
         `Mount it first, or the files go to the disk below it: ${truncatedListText(unmounted)}.`,
       ),
   );
+}
+
+/** A cluster's name selects its newest backup, also after a loss. Restoring all of that backup would only repeat the loss. */
+function emptiedLine(losses: readonly Loss[], { changes, choices }: Selection): PlanLine {
+  const title = 'This backup was made after data was emptied or unmounted';
+  const earlier = losses.map(({ id, of, at }) => `${id} in backup ${of ?? at}`);
+  const detail = `An earlier backup has the contents: ${truncatedListText(earlier)}.`;
+  if (changes !== undefined) return warning('core.emptied', title, detail);
+  const line = blocker('core.emptied', title, `${detail} Restore that backup instead.`, {
+    acceptable: true,
+  });
+  return unlessAccepted(line, choices?.accept);
 }

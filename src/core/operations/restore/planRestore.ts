@@ -96,7 +96,7 @@ async function readAndCompare(
     ...sourceLines(source, report),
     ...otherClusterLines(source, deps, options.choices),
     ...encryptionLines,
-    ...(await changeLines(source, deps, report, systemPlan)),
+    ...(await changeLines(source, deps, report, systemPlan, options.choices)),
   ];
   const recordedLacks = manifestOf(source) ?? content.leftOut ?? {};
   const selection = defined({ changes: systemPlan.changes, choices: options.choices });
@@ -187,13 +187,18 @@ async function changeLines(
   deps: ClusterDependencies,
   { content, damage }: SourceReport,
   systemPlan: SystemPlan,
+  choices: RestoreChoices | undefined,
 ): Promise<RestorePlanItem[]> {
   const manifest = manifestOf(source);
   const restoresWhole = damage === undefined && systemPlan.changes === undefined;
   return [
     ...(systemPlan.stoppedServerLine ? [systemPlan.stoppedServerLine] : []),
     ...(await otherMachineLines(deps, source, systemPlan.changes)),
-    ...(await lossLines(deps, source.backup?.manifest)),
+    ...(await lossLines(
+      deps,
+      source.backup?.manifest,
+      defined({ changes: systemPlan.changes, choices }),
+    )),
     ...systemPlan.items,
     ...newerRowLines({ ...systemPlan, content }, manifest),
     ...(restoresWhole ? needLines(joinedNeeds(content, manifest), systemPlan.items) : []),

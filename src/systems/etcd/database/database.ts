@@ -15,6 +15,7 @@ const REVISION_KEY = /^[^]{8}_[^]{8}t?$/;
 const MAX_SETTING_BYTES = 4096;
 const KEY_TAG = 0x0a;
 const VALUE_TAG = 0x2a;
+const LEASE_TAG = 0x30;
 const USUAL_KEY_BYTES = 128;
 /** Enough for the numbers, and the name of an encryption key. */
 const AFTER_KEY_BYTES = 320;
@@ -29,6 +30,7 @@ export interface Revision {
   size: number;
   /** The provider and the key with which Kubernetes has encrypted it: `aescbc:key1`. */
   encryptedWith: string | undefined;
+  isLeased: boolean;
 }
 
 export type Entry = Revision | { key: string; value: string | undefined };
@@ -58,11 +60,11 @@ export function sumUpEntry(key: string, value: LeafValue): Entry {
   const { at, size } = value;
   if (revision === undefined)
     return { key, value: size > MAX_SETTING_BYTES ? undefined : value.keep(0, size) };
-  const { from, length, encryptedWith } = revision;
-  return { key, name: value.keep(from, length), at, size, encryptedWith };
+  const { from, length, encryptedWith, isLeased } = revision;
+  return { key, name: value.keep(from, length), at, size, encryptedWith, isLeased };
 }
 
-/** etcd writes the fields in order: the key, three numbers, and the value. */
+/** etcd writes the fields in order: the key, three numbers, the value, and the lease. */
 function readRecordStart(value: LeafValue) {
   let head = value.head(USUAL_KEY_BYTES + AFTER_KEY_BYTES);
   const from = varintEnd(head, 1);
@@ -70,15 +72,19 @@ function readRecordStart(value: LeafValue) {
   let at = from + length;
   if (at > USUAL_KEY_BYTES) head = value.head(at + AFTER_KEY_BYTES);
   if (head[0] !== KEY_TAG || at > head.length) return undefined;
-  for (let tag = 0; tag !== VALUE_TAG && at < head.length;) {
+  let [tag, numberAt] = [0, at];
+  while (tag !== VALUE_TAG && at < head.length) {
     tag = head.readUInt8(at);
-    at = varintEnd(head, at + 1);
+    numberAt = at + 1;
+    at = varintEnd(head, numberAt);
   }
+  const isLeased =
+    tag === VALUE_TAG ? at + Number(readVarint(head, numberAt)[0]) < value.size : tag === LEASE_TAG;
   const mayBeEncrypted = at + 4 <= head.length && head.readUInt32BE(at) === ENCRYPTED_START;
   const encryptedWith = mayBeEncrypted
     ? ENCRYPTED_PREFIX.exec(head.toString('latin1', at))?.slice(1).join(':')
     : undefined;
-  return { from, length, encryptedWith };
+  return { from, length, encryptedWith, isLeased };
 }
 
 /** @throws `snapshot.badPage`, `badRecord`, `otherProduct` */

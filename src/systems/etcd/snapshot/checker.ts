@@ -15,6 +15,9 @@ const DISTRIBUTION_KEYS = [
   ['talos', '/registry/clusterrolebindings/system:talos-nodes'],
   ['kubeadm', '/registry/configmaps/kube-system/kubeadm-config'],
 ] as const;
+/** Controllers make these from other objects, and as the load changes. */
+const TRANSIENT =
+  /^\/[^/]+\/(events|pods|jobs|replicasets|controllerrevisions|endpointslices|leases|minions|csinodes|certificatesigningrequests)\//;
 const MAX_NAMES = 100;
 
 export const NO_HASH = {
@@ -90,7 +93,11 @@ function factsOf({
   const [distribution] =
     DISTRIBUTION_KEYS.find(([, key]) => keys.some(({ name }) => name === key)) ?? [];
   const marks = keys.filter(({ name }) => name.endsWith(`/${KUBERNETES_MARK}`));
+  const transient = keys.filter(
+    ({ name, isLeased }) => isLeased || (marks.length > 0 && TRANSIENT.test(name)),
+  );
   return {
+    ...(transient.length > 0 && { transientKeys: transient.length }),
     hasHash,
     ...(hasBadFreelist && { hasBadFreelist }),
     isZipped,

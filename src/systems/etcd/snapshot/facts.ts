@@ -24,6 +24,8 @@ const factsSchema = z.object({
   kubernetesPrefixes: texts,
   /** Those that Kubernetes has encrypted values with: `aescbc:key1`. */
   encryptionKeys: texts,
+  /** The number of keys that have a lease, or that Kubernetes itself creates and deletes. */
+  transientKeys: z.number().optional(),
 });
 
 export type EtcdFacts = z.infer<typeof factsSchema>;

@@ -15,6 +15,9 @@ const ENTRY_TYPES = [
 
 /** A namespace repeats the root's paths below this prefix (`NamespaceStoragePathPrefix` in OpenBao). */
 const NAMESPACE = /^namespaces\/[^/]+\//;
+/** Certificates that "tidy" deletes, wrapped responses, and the buckets and keys of the identity engine. */
+const TRANSIENT =
+  /^logical\/[^/]+\/((certs|revoked|crls|acme|packer|oidc_\w+)\/|[^/]+\/(response|wrapinfo)$)/;
 export const AUDIT_TABLES = ['core/audit', 'core/local-audit'];
 /** An encrypted table has 90 bytes if it is empty, and over 250 with a device. A device's salt outlasts it, so that proves nothing. */
 const MAX_EMPTY_TABLE_BYTES = 150;
@@ -49,6 +52,7 @@ export class EntrySummary {
   #recovery: z.infer<typeof sealSchema> | undefined;
   #cluster: z.infer<typeof clusterSchema> | undefined;
   #version = '';
+  #transientEntries = 0;
   #hasRootKey = false;
   #hasSeal = false;
   #auditId: string | undefined;
@@ -63,6 +67,7 @@ export class EntrySummary {
     const stat = this.#stats.get(type) ?? { name: type, count: 0, sum: 0 };
     if (stat.count++ === 0) this.#stats.set(type, stat);
     stat.sum += size;
+    if (TRANSIENT.test(path)) this.#transientEntries++;
     if (key.startsWith('core/')) this.#readCore(key, value);
   }
 
@@ -96,6 +101,7 @@ export class EntrySummary {
       auditId: this.#auditId,
       plugins: this.#plugins.size > 0 ? [...this.#plugins] : undefined,
       namespaceSeals: this.#namespaces.seals || undefined,
+      transientEntries: this.#transientEntries || undefined,
     };
   }
 

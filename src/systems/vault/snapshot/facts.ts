@@ -22,6 +22,8 @@ const factsSchema = z
     plugins: z.array(z.string()),
     /** The number of OpenBao's namespaces that have unseal keys of their own. */
     namespaceSeals: z.number(),
+    /** The number of entries of secrets engines that Vault itself creates and deletes. */
+    transientEntries: z.number(),
   })
   .partial();
 

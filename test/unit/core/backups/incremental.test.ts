@@ -32,15 +32,10 @@ describe('the policy of incremental backups', () => {
     assert.deepEqual([stopFor(1e6), stopFor(1000)], [undefined, 'newestSmaller']);
   });
 
-  it('does not compare the dump of a database with its files', () => {
-    const withPlace = (one: typeof first, isDumped: boolean) => ({
-      ...one,
-      inventory: { stored: { v: { files: 1, bytes: 1, isDumped } } },
-    });
-    const newest = withPlace(backup(1, 1000, 900), true);
-    const stopAfter = (isDumped: boolean) =>
-      decideRetention(policy, [newest, withPlace(first, isDumped)], NOW).stopped?.code;
-    assert.deepEqual([stopAfter(false), stopAfter(true)], [undefined, 'newestSmaller']);
+  it('leaves a loss to the inventory, if the backups have one', () => {
+    const withInventory = { ...first, inventory: { stored: { v: { files: 1, bytes: 1e6 } } } };
+    const backups = [backup(1, 1000, 900), withInventory];
+    assert.equal(decideRetention(policy, backups, NOW).stopped, undefined);
   });
 
   it('counts shared data once, also after the first backup is deleted', () => {

@@ -8,7 +8,9 @@ describe('The plan for a backup that was made after a loss', () => {
   async function codesAfter(cause: string): Promise<string[]> {
     const deps = { name: 'shop', definition: { capabilities: {} } } as ClusterDependencies;
     const lost = [{ id: 'volume/n/logs', cause, at: '2026-01-01T00:00:00Z', files: 9, bytes: 9 }];
-    const lines = await lossLines(deps, { inventory: { stored: {}, lost } } as Manifest);
+    const lines = await lossLines(deps, { inventory: { stored: {}, lost } } as Manifest, {
+      changes: [],
+    });
     return lines.map(({ code }) => code);
   }
 
