@@ -13,6 +13,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { passphraseSecretName } from '../../core/config/secrets';
 import { nodeAt, parseJsonc } from '../../core/config/textFile';
 import type { ListEdit, SystemDefinition } from '../../core/ports';
+import type { Retention } from '../../core/retention/keepExisting';
 import { zoneForNewSchedule } from '../../core/schedule/newScheduleZone';
 import { defined } from '../../core/util/defined';
 import { mayBecomeNightly, withNightlySchedule } from '../../runtime/setup/nightlySchedule';
@@ -54,6 +55,8 @@ export interface Proposal {
   schedule?: { timeZone: string; at?: string } | undefined;
   location?: ProposedLocation | undefined;
   recipients?: readonly NewRecipient[];
+  /** The fields of the policy that keep the cluster's backups. `key` says what they were worked out for. */
+  existing?: { key: string; fields: Retention } | undefined;
 }
 
 export type NewProposal = Proposal & { entry: NewEntry };
@@ -63,6 +66,8 @@ export function withProposal(before: string, proposal: Proposal): string {
   const { name, entry, location, recipients = [] } = proposal;
   let text = entry === undefined ? before : withEntry(before, { ...proposal, entry });
   text = withSchedule(text, proposal);
+  for (const [field, value] of Object.entries(proposal.existing?.fields ?? {}))
+    text = editConfig(text, ['clusters', name, 'policy', field], value);
   if (entry?.rehearsesWeekly) text = withWeeklyRehearsal(text, name);
   if (location !== undefined) text = addCopyLocation(text, name, location.address);
   for (const { hook } of recipients) text = addRecipient(text, name, hook);

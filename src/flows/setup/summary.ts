@@ -4,6 +4,7 @@ import { applicableEntries, type List } from '../../core/model/sheet';
 import { defined } from '../../core/util/defined';
 import { type Choice, GoBack } from '../dialog';
 import type { SetupCaller } from './caller';
+import { withExistingKept } from './existingBackups';
 import { type Proposal, readProposed } from './proposal';
 
 /** One setting of a set-up. */
@@ -48,6 +49,7 @@ export async function reviewProposal<P extends Proposal>(
 ): Promise<{ proposal: P; backsUp: boolean }> {
   let proposal = first;
   for (;;) {
+    proposal = await withExistingKept(caller, proposal);
     const chosen = await showSummary(caller, summary, proposal);
     if ('row' in chosen) {
       const changed = await untilLeft(caller, async () => {

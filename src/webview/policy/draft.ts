@@ -1,3 +1,5 @@
+import type { PolicyBackup } from '../../core/backups/policyBackup';
+import { schedulesToKeep } from '../../core/retention/keepExisting';
 import type { ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';
@@ -265,6 +267,27 @@ export const PRESETS = [
   preset('w', 'month', { w: 5 }),
   preset('w', 'year', { w: 4, M: 12 }),
 ];
+
+/** Widens the rows of a preset until they keep the backups that exist, if schedules can do that. */
+export function keepingBackups(
+  rows: ScheduleRow[],
+  backups: readonly PolicyBackup[] = [],
+  { own, inherited, storage }: PolicySubject,
+): ScheduleRow[] {
+  if (storage === 'platform') return rows;
+  const preset = rows.map(({ every, unit, kept }) => ({
+    interval: every + unit,
+    count: Number(kept),
+  }));
+  const schedules = schedulesToKeep(
+    preset,
+    backups,
+    new Date(),
+    own?.timeZone ?? inherited?.timeZone,
+  );
+  if (schedules === preset || schedules.length === 0) return rows;
+  return toDraft({ own: { schedules }, storage }).rows ?? rows;
+}
 
 /** Finds the preset that has exactly these schedules, in any order. */
 export function presetOf(rows: readonly ScheduleRow[]) {

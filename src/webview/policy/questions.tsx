@@ -7,6 +7,7 @@ import {
   DURATIONS,
   effectiveRows,
   FREQUENCIES,
+  keepingBackups,
   type PolicyDraft,
   type PolicySubject,
   presetOf,
@@ -79,10 +80,11 @@ export function ScheduleQuestion({ shown, subject, draft, onChange, effectAt }: 
   const current = presetOf(rows);
   const answer = (often: string, long: string) => {
     const preset = PRESETS.find((choice) => choice.often === often && choice.long === long);
-    onChange(
-      preset ? withPreset(draft, preset.rows, subject) : withoutSchedules(draft, subject),
-      'question',
-    );
+    if (preset === undefined) return onChange(withoutSchedules(draft, subject), 'question');
+    // For a first schedule, the user has only said how often. How long is our proposal.
+    const proposed =
+      rows.length === 0 ? keepingBackups(preset.rows, shown.backups, subject) : preset.rows;
+    onChange(withPreset(draft, proposed, subject), 'question');
   };
   const isCustom = rows.length > 0 && !current;
   const optionsOf = (labels: Record<string, string>) =>

@@ -31,6 +31,7 @@ describe('A Vault snapshot', () => {
       sealType: 'shamir',
       shares: 3,
       threshold: 2,
+      transientEntries: 3,
       version: '2.0.1',
     });
     assert.equal(totalSize, identity.size);
