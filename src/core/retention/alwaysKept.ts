@@ -42,6 +42,12 @@ function lastBeforeGaps<T extends PolicyBackup>(
   });
 }
 
+/** A platform can delete a backup whatever the policy says. */
+function keptText({ expires, pushedOutAfter, isLimitUnknown }: PolicyBackup): string {
+  const hasOwnEnd = (expires ?? pushedOutAfter ?? isLimitUnknown) !== undefined;
+  return hasOwnEnd ? "is not pruned, but the platform's limit still applies" : 'is always kept';
+}
+
 export const LAST_OF_PLACE = 'lastOfPlace';
 
 const isUnread = ({ incremental, checked }: PolicyBackup) =>
@@ -59,7 +65,7 @@ export function alwaysKeptBackups<T extends PolicyBackup>(
       : isVerified(backup)
         ? 'newest complete and verified backup'
         : 'newest complete backup';
-    return { backup, by: 'newestVerified', why: `the ${which} is always kept` };
+    return { backup, by: 'newestVerified', why: `the ${which} ${keptText(backup)}` };
   });
   const waits = all.some(({ backup }) => isUnread(backup));
   const read =
@@ -86,7 +92,7 @@ export function alwaysKeptBackups<T extends PolicyBackup>(
     all.push({ backup, by: 'unfinishedRestore', why: 'an unfinished restore needs it' });
   const backup = lastRestored(byAge);
   if (backup !== undefined) {
-    all.push({ backup, by: 'restored', why: 'the last restored backup is always kept' });
+    all.push({ backup, by: 'restored', why: `the last restored backup ${keptText(backup)}` });
   }
   return all;
 }
