@@ -75,7 +75,7 @@ describe('A passphrase from the environment', function () {
     }
   });
 
-  it('does not encrypt a safety backup if it is mistyped, unless the plan says so', async () => {
+  it('does not encrypt a safety backup if it is mistyped, unless the user accepts that', async () => {
     const [consul, folder] = await Promise.all([sharedConsul(), temporaryFolder('safety')]);
     try {
       const at = new CliWorkspace(folder.path);
@@ -107,7 +107,10 @@ describe('A passphrase from the environment', function () {
 
       const plan = `restore ${basename(plain)} --only kv/mistyped --dry-run`;
       await change('later');
-      assert.match(await run(plan, 'open seasme'), /passphrase does not open the newest/);
+      const refused = await at.run(plan.split(' '), env('open seasme'));
+      assert.equal(refused.code, 3, refused.err);
+      const accepted = await run(`${plan} --accept config.otherPassphrase`, 'open seasme');
+      assert.match(accepted, /passphrase does not open the newest/);
       assert.doesNotMatch(await run(plan, 'open sesame'), /passphrase does not open/);
     } finally {
       await folder.remove();

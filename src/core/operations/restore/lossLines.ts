@@ -42,7 +42,7 @@ export function wholeServerLines(
   );
 }
 
-/** Warns if the backup lacks contents or dumps that an earlier one has, or if the cluster's disks were last seen unmounted. */
+/** Says if the backup lacks contents or dumps that an earlier one has, or if the cluster's disks were last seen unmounted. */
 export async function lossLines(
   { backupFolder, name, definition }: ClusterDependencies,
   restored: Manifest | undefined,
@@ -54,7 +54,10 @@ export async function lossLines(
     ? await backupFolder.list(name).catch(() => [])
     : [];
   const { lost = [] } = files.find(({ manifest }) => manifest.inventory)?.manifest.inventory ?? {};
-  const unmounted = lost.flatMap(({ id, cause }) => (cause === 'unmounted' ? id : []));
+  const written = (selection.changes ?? []).filter(isActiveChange);
+  const unmounted = lost
+    .flatMap(({ id, cause }) => (cause === 'unmounted' ? id : []))
+    .filter((place) => written.some(({ id }) => `${id}/`.startsWith(`${place}/`)));
   const undumped = inventoryReasons(restored ?? {}, name).filter(({ code }) =>
     UNDUMPED.includes(code),
   );
@@ -64,10 +67,14 @@ export async function lossLines(
     ),
     lacking.length > 0 && emptiedLine(lacking, selection),
     unmounted.length > 0 &&
-      warning(
-        'core.unmounted',
-        'A disk was not mounted at the last backup',
-        `Mount it first, or the files go to the disk below it: ${truncatedListText(unmounted)}.`,
+      unlessAccepted(
+        blocker(
+          'core.unmounted',
+          'A disk was not mounted at the last backup',
+          `Mount it and make a backup, or the files go to the disk below it: ${truncatedListText(unmounted)}.`,
+          { acceptable: true },
+        ),
+        selection.choices?.accept,
       ),
   );
 }

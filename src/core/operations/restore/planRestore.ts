@@ -21,7 +21,7 @@ import {
 import { isPossible } from '../planGuards';
 import { planOnPlatform } from './hostedRestore';
 import { manifestOf, type StoredSource } from '../storedSource';
-import { safetyEncryptionWarnings, withSafetyEncryption } from './safetyEncryption';
+import { safetyEncryptionLines, withSafetyEncryption } from './safetyEncryption';
 import { lossLines } from './lossLines';
 import { joinedNeeds, needLines } from '../../model/restoreNeeds';
 import { liveEntryDifferences } from './entryDifferences';
@@ -87,7 +87,7 @@ async function readAndCompare(
   const savesFirst = options.safetyBackup && damage === undefined;
   const safetyDeps = savesFirst ? await withSafetyEncryption(deps, source) : deps;
   const encryptionLines = options.safetyBackup
-    ? await safetyEncryptionWarnings(safetyDeps, source.backup?.manifest)
+    ? await safetyEncryptionLines(safetyDeps, source.backup?.manifest, options.choices?.accept)
     : [];
   const systemPlan = await planBySystem(source, safetyDeps, report, options, context);
 

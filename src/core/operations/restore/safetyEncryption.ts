@@ -1,7 +1,7 @@
 import type { StoredSource } from '../storedSource';
 import type { ClusterDependencies } from '../../ports';
 import { mayBeMistyped } from '../backup/passphraseCheck';
-import { warning, unlistedCode } from '../../model/planLines';
+import { blocker, unlessAccepted, unlistedCode, warning } from '../../model/planLines';
 import type { PlanLine } from '../../model/plan';
 import type { Manifest } from '../../model/model';
 
@@ -33,13 +33,14 @@ async function keepsOwnEncryption(deps: ClusterDependencies, given: string | und
 }
 
 /**
- * Returns warnings about the keys or the passphrase that the safety backup is encrypted with.
+ * Returns the lines about the keys or the passphrase that the safety backup is encrypted with.
  *
  * @param source of the backup that is restored. If that is encrypted, `withSafetyEncryption` has tested the passphrase
  */
-export async function safetyEncryptionWarnings(
+export async function safetyEncryptionLines(
   deps: ClusterDependencies,
   source: Pick<Manifest, 'encryption'> | undefined,
+  accept: readonly string[] | undefined,
 ): Promise<PlanLine[]> {
   const { encryptor, encryption } = deps;
   if (encryption.kind === 'none') return [];
@@ -48,11 +49,11 @@ export async function safetyEncryptionWarnings(
     return warnings.map(({ code, message, next }) => warning(unlistedCode(code), message, next));
   }
   if ((source?.encryption.kind ?? 'none') !== 'none' || !(await mayBeMistyped(deps))) return [];
-  return [
-    warning(
-      'config.otherPassphrase',
-      'The passphrase does not open the newest encrypted backup',
-      'The safety backup is encrypted with it. If it is mistyped, correct it first.',
-    ),
-  ];
+  const line = blocker(
+    'config.otherPassphrase',
+    'The passphrase does not open the newest encrypted backup',
+    "The safety backup is encrypted with it, so you can't go back if it is mistyped. Correct it first.",
+    { acceptable: true },
+  );
+  return [unlessAccepted(line, accept)];
 }

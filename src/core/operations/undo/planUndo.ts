@@ -24,7 +24,7 @@ import { isLaterState } from './order';
 import { choicesByChange, chooser, namedPaths, selectorsOf } from './selection';
 import { type Comparison, decideChanges, versionsOf } from './threeVersions';
 import { DATA_BACKUP_LABEL, NOW } from './undoResult';
-import { safetyEncryptionWarnings } from '../restore/safetyEncryption';
+import { safetyEncryptionLines } from '../restore/safetyEncryption';
 
 /** A backup that was read to its end, and is intact. */
 export interface OpenedBackup {
@@ -124,7 +124,7 @@ export async function planUndo(
         'The data that is deleted with an object is backed up first',
         `Undoing this undo does not bring that data back. Restore it from "${safetyBackupName(DATA_BACKUP_LABEL)}".`,
       ),
-    ...(safetyBackup ? await safetyEncryptionWarnings(deps, from.manifest) : []),
+    ...(safetyBackup ? await safetyEncryptionLines(deps, from.manifest, choices.accept) : []),
   );
   const plan = {
     cluster: deps.name,
