@@ -12,7 +12,7 @@ import {
 import type { StoredSource } from '../../core/operations/storedSource';
 import { isNewerThanRestoreLine } from '../../core/operations/undo/newerThanRestore';
 import { isDamageCode } from '../../core/operations/verifySource';
-import { isOmittedLine, omittedLines } from '../../core/contents/omittedObjects';
+import { isOmittedLine, omittedLines, withoutKept } from '../../core/contents/omittedObjects';
 import type { RestorePlan } from '../../core/model/plan';
 import { isActiveChange } from '../../core/model/restoreChoices';
 import { type ClusterDependencies, isItemised, type RunContext } from '../../core/ports';
@@ -66,7 +66,7 @@ export async function planWithDifferences(
   const isLive = deps.definition.capabilities.inside?.live !== undefined;
   const newest = isLive || index === undefined ? undefined : newestVerified(index);
   if (newest !== undefined && newest === index?.find(source.backup?.manifest.id)) return plan;
-  const differences = await comparison.differencesFrom(index, newest?.id);
+  const differences = withoutKept(await comparison.differencesFrom(index, newest?.id), plan.items);
   throwIfCancelled(context.signal);
   const { liveGaps } = comparison;
   const differing = (differences ?? []).map(({ path }) => path);
