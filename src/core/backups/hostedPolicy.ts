@@ -106,6 +106,7 @@ export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup {
     check: state === 'ready' ? 'ok' : state === 'failed' ? 'damaged' : 'none',
     ...(state === 'failed' && { failed: true }),
     ...(halfRestored && { halfRestored, incomplete: halfRestored }),
+    ...(state === 'ready' && backup.encrypted === false && { plainFile: backup.name }),
     missing: false,
     bytes,
     alike: JSON.stringify([group, mode, bytes > 0]),

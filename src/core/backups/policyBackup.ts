@@ -59,6 +59,8 @@ export interface PolicyBackup {
   undecidedFolders?: readonly UndecidedFolder[];
   /** The platform could not finish the backup, so its scheduled time still needs one. */
   failed?: true;
+  /** The name of its file on the platform, if the platform reports that the file is not encrypted. */
+  plainFile?: string;
   /** The manifest exists without its file. */
   missing: boolean;
   /** Of its file. */

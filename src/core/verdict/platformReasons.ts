@@ -76,6 +76,21 @@ export function platformOverdueReason(list: List, cluster: string, now: Date) {
   };
 }
 
+/** The verdict's reason if an encrypted cluster has a file on its platform that anyone with access can read. */
+export function plainOnPlatformReason({ backups }: List, backUp: Advice) {
+  const name = backups.find(({ plainFile }) => plainFile !== undefined)?.plainFile;
+  if (name === undefined) return undefined;
+  return {
+    code: 'plainOnPlatform' as const,
+    label: 'unencrypted on the platform',
+    text: `The cluster is encrypted, but the file ${name} on the platform is not.`,
+    ...fixedBy(
+      advise`${backUp} Then delete that file and all older unencrypted ones on the platform.`,
+      'backUp',
+    ),
+  };
+}
+
 /** The verdict's reason if the only restorable backups are not where our schedules store theirs. */
 export function noneScheduledReason(list: List, storage: StorageKind, backUp: Advice) {
   if (!isListed(storage, list)) return undefined;

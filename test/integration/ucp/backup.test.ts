@@ -312,6 +312,16 @@ describe('UCP with the vendor’s backup container @repeatable', function () {
       await site.assertClean();
     });
 
+    it('counts the backup of an unhealthy manager as incomplete', async () => {
+      await site.install('3.2.6');
+      await engine.docker('kill', 'ucp-controller');
+      const { manifest } = await expectStored(
+        site.operations.backup({ cluster: site.cluster({}, us), origin }, testContext()),
+      );
+      assert.deepEqual(manifest.incomplete, ['manager/manager1']);
+      assert.match(manifest.notes?.join() ?? '', /was not healthy/);
+    });
+
     it('keeps a backup that only has fewer files than usual, with a note', async () => {
       await site.install('3.1.16', { files: 1 });
       const cluster = site.cluster({}, us);

@@ -1,4 +1,5 @@
 /* UCP still lists a backup as successful after its file was deleted, or its manager was lost. */
+import type { Readable } from 'node:stream';
 import { messageOf, throwIfCancelled } from '../../../core/errors';
 import type { HostedListing } from '../../../core/model/model';
 import type { ReachedEngines } from '../../docker/cluster/engines';
@@ -15,7 +16,8 @@ import {
 const MISSING = 'Its file no longer exists on the manager.';
 
 /**
- * Looks for the files up to the newest that exists, on which the verdict rests. Users delete older files by hand.
+ * Looks for the files on which the verdict rests: up to the newest that exists, and up to the newest unencrypted one that
+ * exists. Users delete older files by hand.
  *
  * @param listed newest first
  */
@@ -26,13 +28,17 @@ export async function withCheckedFiles(
   signal: AbortSignal,
 ): Promise<HostedListing> {
   const listing: HostedListing = { backups: [], warnings: [] };
-  let isSearching = true;
+  const mounts = new Map<string, Promise<FileReader>>();
+  let seeksNewest = true;
+  let seeksPlain = true;
   for (const backup of listed) {
     const hosted = toHostedBackup(backup, checkDownloadable(backup, reached));
     listing.backups.push(hosted);
-    if (!isSearching || hosted.state !== 'ready') continue;
-    const exists = await hasFile(backup, reached, helpers, signal);
-    isSearching = exists === false;
+    const isPlain = hosted.encrypted === false;
+    if (hosted.state !== 'ready' || !(seeksNewest || (seeksPlain && isPlain))) continue;
+    const exists = await hasFile(backup, reached, { helpers, mounts }, signal);
+    if (exists !== false) seeksNewest = false;
+    if (exists !== false && isPlain) seeksPlain = false;
     if (exists === false)
       Object.assign(hosted, { state: 'failed', error: MISSING, fetch: MISSING });
     else if (exists !== true)
@@ -41,21 +47,32 @@ export async function withCheckedFiles(
   return listing;
 }
 
-/** @returns the reason, if it is not known */
+type FileReader = (name: string) => Promise<Readable>;
+
+/**
+ * @param mounts one for each manager and folder, because UCP may list hundreds of deleted files
+ * @returns the reason, if it is not known
+ */
 async function hasFile(
   backup: ApiBackup,
   reached: ReachedEngines | string,
-  helpers: RunHelpers,
+  { helpers, mounts }: { helpers: RunHelpers; mounts: Map<string, Promise<FileReader>> },
   signal: AbortSignal,
 ): Promise<boolean | string> {
   if (typeof reached === 'string') return reached;
   const manager = findStoringEngine(backup, reached);
   const location = fileLocationOf(backup);
   if (manager === undefined || location === undefined) return checkDownloadable(backup, reached);
-  try {
+  const mount = async (): Promise<FileReader> => {
     const containers = await helpers.on(manager.engine);
     const container = await containers.create({ folder: location.folder }, signal);
-    const tar = await containers.readFile(container, location.name, signal);
+    return (name) => containers.readFile(container, name, signal);
+  };
+  const key = `${manager.node}:${location.folder}`;
+  const mounted = mounts.get(key) ?? mount();
+  mounts.set(key, mounted);
+  try {
+    const tar = await (await mounted)(location.name);
     tar.destroy();
     return true;
   } catch (error) {
