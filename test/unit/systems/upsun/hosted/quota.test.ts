@@ -39,6 +39,17 @@ describe('Upsun: the backup that a new one evicts', () => {
   // Not in the order of their age, as a listing may be.
   const three = [backup('b', 2), backup('a', 1), backup('c', 3)];
 
+  it('is not the one that was restored last, if another can make room', () => {
+    const restored = { ...backup('a', 1), restoredAt: 1 };
+    const evicted = (...others: typeof three) =>
+      backupsAtRisk(forecastQuota([restored, ...others], kept(others.length + 1))).map(
+        ({ id }) => id,
+      );
+    assert.deepEqual(evicted(backup('b', 2), backup('c', 3)), ['b']);
+    // The newest good backup must stay until the new one exists.
+    assert.deepEqual(evicted(backup('c', 3)), ['a']);
+  });
+
   it('is the oldest manual backup, at or above the limit', () => {
     for (const limit of [1, 2, 3]) {
       const seen = forecastQuota(three, kept(limit));
