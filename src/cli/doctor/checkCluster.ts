@@ -112,7 +112,9 @@ export async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise
   try {
     const { encryption, decryption } = await resolveClusterSecrets(cli, cluster, { ask: false });
     const { capabilities } = await requireSystem(cli, cluster);
-    const subject = capitalised(encryptedNoun(capabilities));
+    // Earlier files on a platform keep the encryption that they were made with.
+    const isOnlyNew = capabilities.mayEncryptItself === true && encryption.kind !== 'none';
+    const subject = isOnlyNew ? 'New backups' : capitalised(encryptedNoun(capabilities));
     if (encryption.kind === 'none') {
       const next =
         'Add "encryption" to the configuration, or make sure that only you can read the backup folder.';
