@@ -1,4 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
+import { isExtraAttribute } from './extraAttributes';
 import { HoleCounter, mayBeSparse } from './holes';
 import type { TarEntry, TarEntryType } from './tarHeaders';
 import { TarReader } from './tarReader';
@@ -23,7 +24,7 @@ export interface EntryState {
   link: string;
   /** `major:minor`. */
   device: string;
-  /** Extended attributes, file capabilities among them. */
+  /** The extended attributes that Docker reports, such as file capabilities. */
   attributes: string;
 }
 
@@ -104,6 +105,7 @@ function tarEntryStateOf(entry: TarEntry, sum: string): EntryState {
     ...(isRestorableTime(mtime) ? { time: Math.floor(mtime) } : { time: 0, hasLostTime: true }),
     link: type === 'hardlink' ? normalizeEntryPath(rawLink) : rawLink,
     attributes: [...(xattrs ?? [])]
+      .filter(([name]) => !isExtraAttribute(name))
       .map(([name, value]) => `${name}=${value.toString('hex')}`)
       .sort()
       .join(' '),

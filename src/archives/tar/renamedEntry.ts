@@ -5,6 +5,7 @@ import {
   parsePaxRecords,
   writeHeaderChecksum,
   textField,
+  XATTR,
 } from './tarHeaders';
 
 /** New names for a tar entry, with one character for each byte. */
@@ -15,6 +16,10 @@ export interface EntryNames {
   owner?: { uid: number; gid: number };
   /** Its content does not follow. */
   isEmptied?: boolean;
+  /** Extended attributes to add. */
+  attributes?: ReadonlyMap<string, Buffer>;
+  /** Says which extended attributes to remove. */
+  isLeftOut?: ((attribute: string) => boolean) | undefined;
 }
 
 /** Maps the pax keys for names to the equivalent GNU header types. */
@@ -27,8 +32,9 @@ const PREFIX_OFFSET = 345;
  *
  * @param head all headers of the entry: the extended ones with their contents, then the main header
  */
-export function renameTarEntry(head: Buffer, { path, link, owner, isEmptied }: EntryNames): Buffer {
-  const isOnlyPath = path !== undefined && (link ?? owner ?? isEmptied) === undefined;
+export function renameTarEntry(head: Buffer, names: EntryNames): Buffer {
+  const { path, link, owner, isEmptied, attributes, isLeftOut } = names;
+  const isOnlyPath = path !== undefined && (link ?? owner ?? isEmptied ?? attributes) === undefined;
   // An extended header for each entry would double the tar of small files.
   if (isOnlyPath && fitsInPlace(head, path)) {
     const renamed = Buffer.from(head);
@@ -57,6 +63,9 @@ export function renameTarEntry(head: Buffer, { path, link, owner, isEmptied }: E
   if (link !== undefined) records.set('linkpath', Buffer.from(link, 'latin1'));
   for (const [key, id] of Object.entries(owner ?? {})) records.set(key, Buffer.from(String(id)));
   if (isEmptied === true) records.set('size', Buffer.from('0'));
+  for (const [name, value] of attributes ?? []) records.set(XATTR + name, value);
+  for (const key of records.keys())
+    if (key.startsWith(XATTR) && isLeftOut?.(key.slice(XATTR.length))) records.delete(key);
   return withPaxRecords(mainHeader, records);
 }
 

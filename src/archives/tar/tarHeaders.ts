@@ -1,4 +1,5 @@
 import { defined } from '../../core/util/defined';
+import { ACCESS_ACL, DEFAULT_ACL, parseAcl } from './extraAttributes';
 
 export type TarEntryType =
   'file' | 'directory' | 'symlink' | 'hardlink' | 'character' | 'block' | 'fifo';
@@ -155,7 +156,13 @@ const TYPES: Readonly<Record<string, TarEntryType>> = {
   S: 'file',
 };
 
-const XATTR = 'SCHILY.xattr.';
+/** Begins the key of an extended attribute. */
+export const XATTR = 'SCHILY.xattr.';
+/** The keys under which restic writes ACLs, as text. */
+const ACL_KEYS = new Map([
+  ['SCHILY.acl.access', ACCESS_ACL],
+  ['SCHILY.acl.default', DEFAULT_ACL],
+]);
 /** Keys that a global header may set, because they do not affect the following entries. */
 const HARMLESS_GLOBAL_KEYS = /^(comment|mtime|atime|ctime|uname|gname)$/;
 
@@ -232,6 +239,9 @@ export class ExtendedHeaders {
   get xattrs(): ReadonlyMap<string, Buffer> | undefined {
     let found: Map<string, Buffer> | undefined;
     for (const [key, value] of this.records) {
+      const aclName = ACL_KEYS.get(key);
+      const acl = aclName && parseAcl(value.toString());
+      if (aclName && acl) (found ??= new Map<string, Buffer>()).set(aclName, acl);
       if (!key.startsWith(XATTR)) continue;
       (found ??= new Map<string, Buffer>()).set(decodeRawName(key.slice(XATTR.length)), value);
     }

@@ -43,9 +43,6 @@ export async function selfContainedExport(
       'The exported file lacks the data of volumes and dumps. To move those too, copy the backup to a location.',
     );
   if (plain === undefined) return undefined;
-  context.log.warn(
-    'Like any backup in one file, the export lacks ACLs and most extended attributes. A copy at a location keeps them.',
-  );
   const passphrase = await passphraseOf(stored, decryption, context);
   const encryptor = await loadEncryptor();
   const open = async () =>

@@ -67,6 +67,11 @@ export const swarmErrors = errorTable('swarm', {
     category: 'failed',
     next: 'Try again, or back up in mode "consistent", which pauses the containers that write to it.',
   },
+  /** Files have ACLs or extended attributes, but not all of them could be listed. No backup was made. */
+  attributesUnread: {
+    category: 'failed',
+    next: 'Try again. If that fails too, make incremental backups, which read them in another way.',
+  },
   /** A cold copy of the Raft state was requested, but the engine is still running. */
   engineRunning: {
     category: 'refused',

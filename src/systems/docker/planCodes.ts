@@ -1,5 +1,6 @@
 export const dockerPlanCodes = {
   lines: {
+    attributesLost: "The engine can't set the ACLs of files.",
     autolock: 'Autolock was on in the backup, and is off in this swarm.',
     awayFromData: 'A service may not run where its data is.',
     badFolder: "A folder can't be restored to the given path.",

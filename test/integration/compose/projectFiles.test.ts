@@ -126,7 +126,10 @@ describe('the files and secrets of a Compose project', function () {
     assert.match(lines, /lacks \/run\/secrets\/token .*--force-recreate/);
     assert.match(lines, /without their post_start hooks shop-app-1\./);
     assert.doesNotMatch(lines, /never reveals/);
-    await machine.site.runPlan(plain, machine.cluster(), plan, { payloads });
+    const { changes = [] } = await machine.site.runPlan(plain, machine.cluster(), plan, {
+      payloads,
+    });
+    assert.match(changes.map(({ problem }) => problem).join(), /without some of its files/);
     const shown = await machine.engine.docker(
       'exec',
       'shop-app-1',

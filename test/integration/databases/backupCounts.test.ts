@@ -41,8 +41,8 @@ describe('The backup of a small project with PostgreSQL', () => {
     // Each volume, and one look at the uploads. Their times show that they are at rest.
     assert.equal(counts.volumeReads, 3);
     const { containers, requests, inARow } = counts;
-    // One container only shows that the helper of a restore runs.
-    assert.ok(containers <= 6 && requests <= 72 && inARow <= 60, JSON.stringify(counts));
+    // One container only shows that the helper of a restore runs, and one lists ACLs.
+    assert.ok(containers <= 7 && requests <= 82 && inARow <= 64, JSON.stringify(counts));
     assert.equal(await leftoverIds(at.machine.engine), '');
   });
 

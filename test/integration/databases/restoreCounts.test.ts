@@ -17,6 +17,8 @@ import { SHOP_DB, startSmallShop } from './support/smallShop';
 const READERS = ['read shop_db', 'read shop_files', 'read a path'];
 /** The test of an upload, each volume's files, and the load of the server's log. */
 const WRITERS = ['no mount', 'write shop_db', 'write shop_files', 'write shop_db'];
+/** It lists the ACLs for the safety backup, and first mounts the machine's programs. */
+const LISTER = 'read a path';
 const READING_MS = 5000;
 
 function accessOf([mount]: readonly HelperMount[]): string {
@@ -105,15 +107,15 @@ describe('The rollback of a small project with PostgreSQL', () => {
 
   it('keeps the helpers of its plan with --yes, and counts the rows before and afterwards', () =>
     assertCounts(() => restoreInTerminal('--yes'), {
-      helpers: [...READERS, ...WRITERS],
+      helpers: [...READERS, LISTER, ...WRITERS],
       rowCounts: 2,
-      maxRequests: 115,
+      maxRequests: 125,
     }));
 
   const confirmed = {
-    helpers: [...READERS, ...READERS, ...WRITERS],
+    helpers: [...READERS, ...READERS, LISTER, ...WRITERS],
     rowCounts: 3,
-    maxRequests: 145,
+    maxRequests: 155,
   };
 
   it('has new helpers after a question in a terminal, and counts the rows again', () =>

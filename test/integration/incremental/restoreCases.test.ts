@@ -73,7 +73,6 @@ describe('An incremental backup', () => {
     const file = { kind: 'file', path: join(site.fixture.folder, 'one.swarm.tar.gpg') } as const;
     const { code, err } = await at.run(['export', backup.manifest.id, file.path]);
     assert.equal(code, 0, err);
-    assert.match(err, /the export lacks ACLs/);
     assert.ok(!(await readFile(file.path)).includes('manifest.json'));
     await site.engine.docker('volume', 'rm', 'odd');
     await withoutRestic(async () => {

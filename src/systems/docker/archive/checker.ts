@@ -1,4 +1,5 @@
 import { tablesByServer } from '../../../databases/backup/serverTables';
+import { isAcl, isExtraAttribute } from '../../../archives/tar/extraAttributes';
 import { INCOMPLETE_CODE, refusalFacts, type Refusal } from './refusals';
 import { defined } from '../../../core/util/defined';
 import { coreErrors, isClusterBackupError, type ClusterBackupError } from '../../../core/errors';
@@ -40,6 +41,7 @@ class ReportFacts {
   private readonly reasons = new Map<string, Refusal>();
   /** The number of entries with times that no engine can set, by folder. */
   private readonly lostTimes = new Map<string, number>();
+  private readonly acls = new Map<string, number>();
   /** `<saved bytes> <size>,<size> <folder>` for each content that has sparse files. */
   private readonly sparseLines: string[] = [];
 
@@ -60,6 +62,12 @@ class ReportFacts {
 
   lostTime(folder: string): void {
     this.lostTimes.set(folder, (this.lostTimes.get(folder) ?? 0) + 1);
+  }
+
+  /** Counts the ACLs of the contents that have any attribute that Docker does not report. */
+  extraAttributes(folder: string, names: readonly string[]): void {
+    if (names.some(isExtraAttribute))
+      this.acls.set(folder, (this.acls.get(folder) ?? 0) + names.filter(isAcl).length);
   }
 
   sparseFiles(folder: string, { savedBytes, sizes }: SparseFiles): void {
@@ -141,6 +149,9 @@ class ReportFacts {
         ...(reader.summary && summaryFacts(reader.summary)),
         ...refusalFacts(reasons),
         ...(this.sparseLines.length > 0 && { sparseFiles: [...this.sparseLines] }),
+        ...(this.acls.size > 0 && {
+          acls: [...this.acls].map(([folder, count]) => `${count} ${folder}`),
+        }),
         ...(this.lostTimes.size > 0 && {
           lostTimes: [...this.lostTimes].map(([folder, count]) => `${count} ${folder}`),
         }),
@@ -323,6 +334,7 @@ export class SwarmChecker implements SnapshotChecker {
 
   private entry(entry: TarEntry): void {
     if (!isRestorableTime(entry.mtime)) this.facts.lostTime(this.folder);
+    if (entry.xattrs) this.facts.extraAttributes(this.folder, [...entry.xattrs.keys()]);
     try {
       this.entries?.check(entry);
     } catch (error) {

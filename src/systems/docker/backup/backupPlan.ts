@@ -1,4 +1,5 @@
 import { storeNotes, type Note } from '../archive/notes';
+import { isPodman } from '../images/engineImages';
 import { assertContentCount } from '../../../core/incremental/contentCount';
 import { defined } from '../../../core/util/defined';
 import { applicableEntries } from '../../../core/model/sheet';
@@ -96,6 +97,8 @@ export interface BackupPlan extends Pick<
   serviceUses: ServiceUses;
   /** The fields that the configuration lacks to store the values of a swarm's secrets. */
   secretsNeed: string[];
+  /** The engines whose ACLs and extended attributes are listed for a backup in one file. */
+  withAttributes: DockerEngine[];
   raft: { engine: DockerEngine; path: string } | undefined;
   /** The Docker version. */
   version: string | undefined;
@@ -296,6 +299,10 @@ export async function planBackup(
     unusedExclusions: contents.unusedExclusions,
     serviceUses,
     secretsNeed,
+    // A comparison ignores them, and Podman changes the owner of a new volume when a container starts with it.
+    withAttributes: reached.all.flatMap((on) =>
+      (purpose && !isSafety) || isPodman(on) ? [] : on.engine,
+    ),
     serviceParts,
     raft,
     version: reached.main.info.ServerVersion,

@@ -17,7 +17,10 @@ import type { DockerConnections } from '../cluster/connections';
 import { lookThroughEngine } from './lookThroughEngine';
 import { SqliteFilter } from './sqliteFilter';
 import { isPermanentFailure, isVolumeFailure } from '../cluster/volumeRetries';
-import type { EngineOf } from '../inventory/volumes';
+import { type EngineOf, isLocalFolder } from '../inventory/volumes';
+import { type PlaceAttributes, readAttributes } from '../data/attributes/readAttributes';
+import { withAttributes } from '../data/attributes/withAttributes';
+import { bindDeviceOf } from '../data/folders/write/pathsInUse';
 import { dumpedFoldersOf, dumpedPathTest } from '../data/databases/serverFiles';
 import { mapConcurrently } from '../../../core/util/concurrent';
 import { PARALLEL_REQUESTS } from '../helperContainers/pathContainers';
@@ -65,6 +68,8 @@ export class ContentCopier {
   readonly keyFiles: string[] = [];
   /** Helper containers that were created in advance, by volume ID. */
   readonly #prepared = new Map<string, Promise<string | undefined>>();
+  /** By the IDs of the places that have any. */
+  readonly #attributes = new Map<string, PlaceAttributes>();
   readonly #looks = new Set<Promise<void>>();
   readonly #removals = new Set<Promise<void>>();
 
@@ -103,6 +108,21 @@ export class ContentCopier {
     }
     await buffer?.flush();
     await Promise.all(ends);
+  }
+
+  /** Lists the ACLs and extended attributes of an engine's places, for their tars. Call it before any pause. */
+  async findAttributes(engine: DockerEngine, volumes: readonly Definition[]): Promise<void> {
+    // Mounting other storage could take long, or fail for all places.
+    const places = volumes
+      .filter((place) => isPlannedFolder(place) || isLocalFolder(place) || bindDeviceOf(place))
+      .map((place) => ({
+        id: place.id,
+        mount: mountOf(place),
+        paths: pathsIn(place.id, this.options.files),
+      }));
+    if (places.length === 0) return;
+    const found = await readAttributes(engine, this.helpersOn(engine), places, this.context);
+    for (const [id, attributes] of found) this.#attributes.set(id, attributes);
   }
 
   /** Creates helper containers in advance. An error is reported when the volume is read. */
@@ -151,7 +171,9 @@ export class ContentCopier {
   }
 
   #open(id: string, subject: string, folder: string, buffer?: ContentSpool): ContentCopy {
-    const content = (buffer ?? this.archive).content(folder);
+    const plain = (buffer ?? this.archive).content(folder);
+    const attributes = this.#attributes.get(id);
+    const content = attributes ? withAttributes(plain, attributes, id) : plain;
     const tar = new JoinedTar(`The tar of ${folder}`);
     return { id, subject, content, isBuffered: buffer !== undefined, tar };
   }

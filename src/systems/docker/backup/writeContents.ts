@@ -3,6 +3,7 @@ import type { RunContext } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
 import { type DataStore, backUpData } from '../../../databases/backup/backUpData';
 import { dumpOutput, dumpTaskOf } from '../data/dumps/dumpOutput';
+import type { DockerEngine } from '../engine/engine';
 import { type VolumeGroup, wantsPause } from '../data/pause/volumeGroups';
 import type { SwarmArchiveWriter } from '../archive/archiveWriter';
 import { dataOf, type Definition, imagesOf } from '../archive/layout';
@@ -117,11 +118,15 @@ async function copyToArchive(writing: Writing, context: RunContext): Promise<voi
   const { connections, plan, archive, reader, stop } = writing;
   const { groups, staged, engineOf } = plan;
   const { dumps, servers, stoppedDumps, tasks } = plan.serviceParts;
-  if (stop !== undefined) {
-    await reader.prepare(
-      groups.flatMap(({ volumes }) => volumes),
-      engineOf,
+  const places = groups.flatMap(({ volumes }) => volumes);
+  const findAttributesOn = (engine: DockerEngine) =>
+    reader.findAttributes(
+      engine,
+      places.filter((place) => engineOf(place) === engine),
     );
+  await awaitAll(plan.withAttributes.map(findAttributesOn));
+  if (stop !== undefined) {
+    await reader.prepare(places, engineOf);
     await stop.begin();
     await stop.writeHead();
   }

@@ -19,6 +19,7 @@ import { isPodman } from '../images/engineImages';
 import { PlaceWriter, WHOLE_VOLUME } from '../restore/contents/placeWriter';
 import { Disks } from '../restore/space/disks';
 import { roughGrowthOf } from '../restore/space/placeSpace';
+import { leftOutAttributes } from '../restore/volumes/lostAttributes';
 import { enginesOf } from './databaseSite';
 import { TarChecksum } from './tarChecksum';
 
@@ -175,6 +176,7 @@ class PlaceRehearsal {
       store: { volume },
       selection: { ...WHOLE_VOLUME, observe: this.feed(saved, 'Restoring', trial) },
       sparse: this.sparse.find(on, content.folder),
+      isLeftOut: leftOutAttributes(on, {}),
       signal: this.context.signal,
       onEnd: async (failure) => {
         if (failure !== undefined) this.fail(trial, failure);

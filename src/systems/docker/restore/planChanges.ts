@@ -25,6 +25,7 @@ import { serviceImage } from '../swarm/restore/decideService';
 import { selectsVolumeFiles, planFiles } from './singleFiles/restoreFiles';
 import { restorePlanNotices } from './plan/notices';
 import { readerNotices } from './plan/readers';
+import { lostAttributeLines } from './volumes/lostAttributes';
 import { lostTimeNotices } from './volumes/lostTimes';
 import { splitDataNotices } from '../swarm/restore/splitData';
 import { keptServiceNotices } from '../swarm/restore/placement';
@@ -124,6 +125,11 @@ async function planSelection(
     helpers,
     context,
   );
+  const written = changes.filter(isActiveChange).map(({ id }) => {
+    const node = targetNodeFor(id.split('/')[1] ?? '', input)?.name;
+    const on = reached.all.find((engine) => engine.node === node);
+    return { id, content: source.contents.get(id), on };
+  });
   const items = [
     ...takeoverWarnings(saved, input, changes),
     ...spaceLines,
@@ -135,6 +141,7 @@ async function planSelection(
     ...(await notWorkingNotices(swarm, { changes, data, facts: input.facts }, context)),
     ...readerNotices(changes, input),
     ...lostTimeNotices(changes, source.contents),
+    ...lostAttributeLines(written, choices),
     ...moveBlockers(saved, request.choices),
     ...moveNotices(saved, choices, changes, withoutParent),
   ];

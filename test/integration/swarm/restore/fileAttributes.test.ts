@@ -68,11 +68,11 @@ describe('Docker Swarm: the backup and restore of a volume’s files', function 
     assert.equal(after, before);
   });
 
-  it('keeps file capabilities, and no other extended attribute', async () => {
+  it('keeps file capabilities, and the attributes of users', async () => {
     const [before, after] = await both('getcap -r .; getfattr -d -m user -R . 2>/dev/null || true');
     assert.match(before ?? '', /cap_net_raw[\s\S]*user\.note/);
     assert.match(after ?? '', /cap_net_raw/);
-    assert.doesNotMatch(after ?? '', /user\.note/);
+    assert.match(after ?? '', /user\.note/);
   });
 
   it('loses sockets, parts of a second and the holes of small sparse files', async () => {

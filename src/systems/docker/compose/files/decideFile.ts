@@ -178,6 +178,7 @@ export function* projectFileNotices(
       'swarm.inlineFiles',
       `${container.name} starts without some of its files`,
       detail,
+      { breaks: container.id },
     );
   }
 }

@@ -13,6 +13,7 @@ import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
 import { folderPlace } from '../../data/incremental/restore/resticPlace';
 import { SparseWriters } from '../../data/sparse/sparseWriters';
 import { PlaceWriter, WHOLE_VOLUME } from '../contents/placeWriter';
+import { leftOutAttributes } from '../volumes/lostAttributes';
 import { lookAtFolder } from '../contents/root';
 import { FolderSelection } from '../folders/folderSelection';
 import { TargetFolders } from '../folders/targetFolders';
@@ -103,6 +104,7 @@ export class PlaceRun {
       store,
       selection: selection ?? WHOLE_VOLUME,
       sparse,
+      isLeftOut: leftOutAttributes(volume.on, run.request.choices),
       signal: context.signal,
       onEnd: (failure) =>
         failure ? this.fail(failure) : this.finish().catch((error: unknown) => this.fail(error)),

@@ -153,8 +153,12 @@ class Comparison {
           ? 'differs'
           : await this.read((body) => compareTar(body, root, tar, this.reportProgress));
       if (found === 'empty') facts.state = found;
-      // Equal files give another tar if the engine can't set their times, or if it was built from a repository.
-      const isExact = !listed && !content.lostTimes && backup.head.manifest.rebuilt !== true;
+      // Equal files give another tar if the engine can't set their times or report their attributes, or if it was built from a repository.
+      const isExact =
+        !listed &&
+        !content.lostTimes &&
+        content.acls === undefined &&
+        backup.head.manifest.rebuilt !== true;
       if (found === 'same' || isExact || content.loads) {
         this.decide(found === 'same');
         return;

@@ -16,6 +16,7 @@ import type { Store } from '../../data/folders/write/deleteEntries';
 import { SparseFile } from '../../data/sparse/sparseFile';
 import type { SparseWriter } from '../../data/sparse/sparseWriters';
 import { namesInHelper, TarRequest } from './tarRequest';
+import { withAttributeAdvice } from '../volumes/lostAttributes';
 
 /** The time that an engine gets to finish writing after the stream has ended. */
 export const FLUSH_TIMEOUT_SECONDS = 600;
@@ -42,6 +43,8 @@ interface WriteTask {
   store: Store;
   selection: Selection;
   sparse: SparseWriter | undefined;
+  /** Says which extended attributes the engine does not get. */
+  isLeftOut?: (attribute: string) => boolean;
   signal: AbortSignal;
   /** @param isVerified whether all of the content has passed, and is the one that was verified */
   onEnd(failure: Error | undefined, isVerified: boolean): Promise<void>;
@@ -69,7 +72,12 @@ export class PlaceWriter implements ContentSink {
     const subject = `The content of ${task.id}`;
     this.picker = new EntryPicker((entry) => {
       const names = task.selection.pick(entry);
-      return names && namesInHelper(subject, entry, names === true ? {} : names);
+      return (
+        names && {
+          ...namesInHelper(subject, entry, names === true ? {} : names),
+          isLeftOut: task.isLeftOut,
+        }
+      );
     }, subject);
     this.splitter = task.sparse && new SparseSplitter(task.sparse.sizes, subject);
     this.request = this.openRequest();
@@ -110,7 +118,7 @@ export class PlaceWriter implements ContentSink {
   }
 
   private async fail(error: unknown): Promise<void> {
-    this.failure ??= await this.request.abort(asError(error));
+    this.failure ??= withAttributeAdvice(await this.request.abort(asError(error)));
     await this.removeHelper();
   }
 

@@ -172,6 +172,7 @@ function moveNotice({ service, constraints, lacking }: ServiceMove): PlanLine {
       'swarm.awayFromData',
       `The service ${service.name} stays stopped without ${shortListText(lacking)}`,
       'Restore all its volumes and folders to the replacement node together.',
+      { breaks: service.id },
     );
   const stackNote = service.stack === undefined ? '' : ' Make the same change in the stack file.';
   return warning(

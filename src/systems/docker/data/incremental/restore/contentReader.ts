@@ -35,7 +35,10 @@ export class ContentReader {
   /** Reads all of a volume or folder, and compares it with the recorded counts. */
   async *whole(): DataItems {
     const found = { files: 0, directories: 0, links: 0, special: 0, bytes: 0 };
-    for await (const item of this.folder('')) {
+    const root = this.childrenNamed('..', [rawNameOf(posix.basename(this.content.path))]);
+    // It is awaited with the first entry.
+    root.catch(() => undefined);
+    for await (const item of this.folder('', async () => (await root)[0]?.xattrs)) {
       if (Buffer.isBuffer(item)) found.bytes += item.length;
       else if (item.type === 'file') found.files++;
       else if (item.type === 'directory') found.directories++;
@@ -100,8 +103,10 @@ export class ContentReader {
   /**
    * Reads a folder by joining two outputs of restic. Only its tar has the bytes, exact names and attributes. Only its
    * listing has the folder itself, hard links, pipes and devices.
+   *
+   * @param rootAttributes neither output has them
    */
-  async *folder(root: string): DataItems {
+  async *folder(root: string, rootAttributes: () => Promise<DataItem['xattrs']>): DataItems {
     const stop = new AbortController();
     const signal = AbortSignal.any([this.signal, stop.signal]);
     const parts = tarParts(this.reader.dump(this.at(root), signal), this.content.id);
@@ -118,7 +123,7 @@ export class ContentReader {
         const header = (await next).value as TarEntry | undefined;
         if (listed.name === root) {
           open[depth] = { name: root };
-          yield listed;
+          yield { ...listed, xattrs: await rootAttributes() };
         } else if (isSpecial(listed)) {
           const item = await this.nextSpecial(open[depth - 1]);
           if (header?.size === 0 && nameIn(header) === item.name) await advance();

@@ -1,11 +1,25 @@
 import { writeNumber } from '../../../../../archives/tar/emptyEntries';
+import {
+  ACCESS_ACL,
+  DEFAULT_ACL,
+  isExtraAttribute,
+  NO_ACL,
+} from '../../../../../archives/tar/extraAttributes';
 import { withPaxRecords } from '../../../../../archives/tar/renamedEntry';
 import {
   paddingOf,
   TAR_BLOCK_BYTES,
   writeHeaderChecksum,
+  XATTR,
 } from '../../../../../archives/tar/tarHeaders';
-import { linkKeyOf, rawNameOf, secondsOf, type DataItem, type DataItems } from './dataItem';
+import {
+  linkKeyOf,
+  parentNameOf,
+  rawNameOf,
+  secondsOf,
+  type DataItem,
+  type DataItems,
+} from './dataItem';
 
 export const TAR_END = Buffer.alloc(2 * TAR_BLOCK_BYTES);
 
@@ -13,18 +27,20 @@ const FLAGS = { file: '0', symlink: '2', character: '3', block: '4', directory: 
 const HARD_LINK_FLAG = '1';
 const NAME_BYTES = 100;
 const CHUNK_BYTES = 1 << 16;
-/** The only attribute that Docker reads. It would fail to set others on some file systems. */
+/** The only attribute that Docker reads. */
 const CAPABILITY = 'security.capability';
-const MORE_OF_PODMAN = /^user\.(?!overlay\.)[^=]+$/;
+/** The key of a pax record can't have `=`, and those of overlayfs belong to the machine. */
+const UNPORTABLE = /=|^user\.overlay\./;
 
-/** Writes items as the tar that an engine would have sent, without `TAR_END`. No chunk ends within a header. */
+/** Writes items as the tar of a backup in one file, without `TAR_END`. No chunk ends within a header. */
 export async function* engineTar(
   items: DataItems,
   isWanted: (item: DataItem) => boolean,
-  isPodman = false,
 ): AsyncGenerator<Buffer> {
   const links = new HardLinks();
   const parts: Buffer[] = [];
+  /** The folders whose new entries inherit an ACL. */
+  const bequeathing = new Set<string>();
   let length = 0;
   let padding = 0;
   let hasBytes = false;
@@ -40,7 +56,15 @@ export async function* engineTar(
       hasBytes = item.type === 'file' && firstName === undefined;
       const size = hasBytes ? item.size : 0;
       add(TAR_END.subarray(0, padding));
-      add(headersOf(item, size, firstName, isPodman));
+      add(
+        headersOf(
+          item,
+          size,
+          firstName,
+          item.name !== '' && bequeathing.has(parentNameOf(item.name)),
+        ),
+      );
+      if (item.xattrs?.has(DEFAULT_ACL)) bequeathing.add(item.name);
       padding = paddingOf(size);
     } else hasBytes = false;
     if (length < CHUNK_BYTES) continue;
@@ -69,7 +93,7 @@ function headersOf(
   item: DataItem,
   size: number,
   firstName: string | undefined,
-  isPodman: boolean,
+  inheritsAcl: boolean,
 ): Buffer {
   const { name, type, device = '0:0' } = item;
   const block = Buffer.alloc(TAR_BLOCK_BYTES);
@@ -95,9 +119,11 @@ function headersOf(
   writeHeaderChecksum(block);
   if (time < 0) records.set('mtime', Buffer.from(String(time)));
   const capability = item.xattrs?.get(CAPABILITY);
-  if (capability) records.set(`SCHILY.xattr.${CAPABILITY}`, portableCapability(capability));
+  if (capability) records.set(XATTR + CAPABILITY, portableCapability(capability));
+  if (inheritsAcl && type !== 'symlink') records.set(XATTR + ACCESS_ACL, NO_ACL);
+  if (inheritsAcl && type === 'directory') records.set(XATTR + DEFAULT_ACL, NO_ACL);
   for (const [key, value] of item.xattrs ?? [])
-    if (isPodman && MORE_OF_PODMAN.test(key)) records.set(`SCHILY.xattr.${rawNameOf(key)}`, value);
+    if (isExtraAttribute(key) && !UNPORTABLE.test(key)) records.set(XATTR + rawNameOf(key), value);
   return records.size === 0 ? block : withPaxRecords(block, records);
 }
 

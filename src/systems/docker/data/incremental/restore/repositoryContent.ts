@@ -23,7 +23,6 @@ export class RepositoryContent {
     readonly summary: ContentSummary,
     private readonly origin: {
       mounted: MountedFolder | undefined;
-      isPodman: boolean;
       bucket: string | undefined;
     },
     private readonly data: DataReader | undefined,
@@ -91,12 +90,12 @@ export class RepositoryContent {
 
   private chunks(names: readonly string[] | undefined): AsyncIterable<Buffer> {
     const { stored, origin } = this;
-    const { mounted, isPodman } = origin;
+    const { mounted } = origin;
     const reader = this.reader();
     if (isStreamed(this.summary.folder)) return reader.bytes('', stored.bytes);
-    if (mounted?.Type === 'file') return engineTar(reader.singleFile(), () => true, isPodman);
+    if (mounted?.Type === 'file') return engineTar(reader.singleFile(), () => true);
     const items = names === undefined ? reader.whole() : selectedItems(reader, names);
-    return engineTar(items, this.filter(), isPodman);
+    return engineTar(items, this.filter());
   }
 
   /** A folder's snapshot may contain more than a backup in one file would. */
@@ -142,7 +141,7 @@ export function repositoryContents(
     const bucket = incremental?.repositories.find(
       ({ name }) => name === stored.repository,
     )?.address;
-    const origin = { mounted, bucket, isPodman: manifest.engine.podman === true };
+    const origin = { mounted, bucket };
     contents.set(summary.folder, new RepositoryContent(stored, summary, origin, data, context));
   }
   return contents;

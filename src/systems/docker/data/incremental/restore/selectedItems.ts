@@ -34,7 +34,8 @@ export async function* selectedItems(reader: ContentReader, names: readonly stri
   for (const { parents, item } of roots) {
     yield* parents.filter(({ name }) => !passed.has(name));
     for (const { name } of parents) passed.add(name);
-    if (item?.type === 'directory') yield* reader.folder(item.name);
+    if (item?.type === 'directory')
+      yield* reader.folder(item.name, () => Promise.resolve(item.xattrs));
     else if (item !== undefined) yield item;
     if (item?.type === 'file' && item.size > 0) yield* reader.bytes(item.name, item.size);
   }

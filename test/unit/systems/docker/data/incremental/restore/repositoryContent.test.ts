@@ -22,7 +22,11 @@ const NO_FILES = Buffer.alloc(1024);
 const CONTENT = { id: 'v', path: '/v', files: 1, directories: 1, links: 0, special: 0, bytes: 4 };
 
 function readerOf(entries: object[], dump: Buffer): ContentReader {
-  const reader = { entries: () => Readable.from(entries), dump: () => Readable.from([dump]) };
+  const reader = {
+    entries: () => Readable.from(entries),
+    children: () => Readable.from([]),
+    dump: () => Readable.from([dump]),
+  };
   return new ContentReader(reader as unknown as DataReader, CONTENT as DataContent, signal);
 }
 
@@ -40,15 +44,14 @@ describe('Reading a content from a repository', () => {
     await assert.rejects(buffer(readerOf([], Buffer.from('ro')).bytes('', 4)), /2 instead of 4/);
   });
 
-  it('keeps the attributes that the engine itself keeps', async () => {
+  it('keeps the attributes that do not belong to the machine', async () => {
     const names = ['security.capability', 'security.selinux', 'user.note'];
     const item = { ...ROOT, name: 'd', xattrs: new Map(names.map((one) => [one, Buffer.of(1)])) };
-    const kept = async (isPodman: boolean) => {
-      const tar = await buffer(engineTar(Readable.from([item]), () => true, isPodman));
-      return names.filter((one) => tar.includes(one));
-    };
-    assert.deepEqual(await kept(false), ['security.capability']);
-    assert.deepEqual(await kept(true), ['security.capability', 'user.note']);
+    const tar = await buffer(engineTar(Readable.from([item]), () => true));
+    assert.deepEqual(
+      names.filter((name) => tar.includes(name)),
+      ['security.capability', 'user.note'],
+    );
   });
 
   it('passes nothing of an unsafe entry to a sink', async () => {
