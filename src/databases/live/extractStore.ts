@@ -16,6 +16,8 @@ const storedSchema = z.object({
   tables: z.array(z.string()).readonly().optional(),
   /** The errors that the load of the dump has ignored. */
   ignored: z.string(),
+  /** As in `SavedServer`. */
+  caveat: z.string().optional(),
   /** Each selected table has as many rows as were counted in the dump. */
   hasAllRows: z.boolean().optional(),
   /** The tables of which it also has `RelatedRows`, or why that is not known. `target` is the database that was asked. */
@@ -32,7 +34,8 @@ const storedSchema = z.object({
 type Piece = z.infer<typeof pieceSchema>;
 type Stored = z.infer<typeof storedSchema>;
 
-export type StoredExtract = Extract & Pick<Stored, 'dump' | 'ignored' | 'hasAllRows' | 'related'>;
+export type StoredExtract = Extract &
+  Pick<Stored, 'dump' | 'ignored' | 'caveat' | 'hasAllRows' | 'related'>;
 
 /** Keeps extracts from a plan until its restore, in sealed files. */
 export class ExtractStore {
@@ -76,7 +79,7 @@ export class ExtractStore {
 
   /** @param fill may return `hasAllRows` */
   async add(
-    about: Selection & Pick<Stored, 'dump' | 'ignored' | 'related'>,
+    about: Selection & Pick<Stored, 'dump' | 'ignored' | 'caveat' | 'related'>,
     fill: (store: StorePiece) => Promise<unknown>,
   ): Promise<StoredExtract> {
     let stored: Stored | undefined;

@@ -7,7 +7,7 @@ import { blocker, unlessAccepted, warning } from '../../core/model/planLines';
 import { isActiveChange } from '../../core/model/restoreChoices';
 import type { ItemisedRequest, RunContext } from '../../core/ports';
 import { truncatedListText } from '../../text/figures';
-import { ignoredErrorsProblem, isLenient } from '../load/loadLine';
+import { ignoredErrorsProblem, inexactDumpLines, isLenient } from '../load/loadLine';
 import { KEEP_UNLOGGED_ROWS, losesRows, selectedTables, tableText } from '../unloggedRows';
 import { chooseTarget } from './chooseTarget';
 import {
@@ -86,6 +86,8 @@ export async function planLoads(planning: Planning, context: RunContext): Promis
     const isOtherServer = planning.isOtherCluster || target.id !== dump;
     const nameOf = (saved: string) => choices.answers?.['intoDatabase'] ?? target.database ?? saved;
     const extracts = await planning.extractsOf(dump, selectionsOf(own), { ...target, nameOf });
+    const caveat = extracts.find((extract) => extract.caveat)?.caveat;
+    plan.items.push(...inexactDumpLines([{ database: { place: place ?? dump, caveat } }], choices));
     for (const extract of extracts) {
       context.progress({ phase: `Comparing with ${target.names[0]}` });
       const requestedParts = own.filter(({ database }) => database === extract.database);

@@ -67,7 +67,7 @@ export async function readExtracts(
   // PostgreSQL loads all rows of a table or none, so its count shows whether an error was about them.
   const countsDecide = hasSchemas(dump) && selections.every(({ tables }) => tables);
   const extractAll = async (savedServer: SavedServer, keep: PresentDatabase['keep']) => {
-    const { connection: server, ignored } = savedServer;
+    const { connection: server, ignored, caveat } = savedServer;
     const engine = await liveEngineOf(server.type);
     const extracts: StoredExtract[] = [];
     for (const selection of selections) {
@@ -81,7 +81,7 @@ export async function readExtracts(
         elsewhere: found.elsewhere,
         unknown: found.unknown,
       };
-      const about = { ...selection, dump, ignored, related };
+      const about = { ...selection, dump, ignored, caveat, related };
       const listed = contents?.tables.filter((table) => table.database === selection.database);
       const fill = async (put: StorePiece) => {
         const read = await (found?.read?.(put) ?? engine.extract(server, selection, put));

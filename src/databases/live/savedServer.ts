@@ -61,7 +61,8 @@ export async function withSavedServer<T>(
         : '';
       throw databaseErrors.loadFailed({ message: why + messageOf(error), next: LENIENT_HINT });
     });
-    return work({ connection: server.connection, ignored, lacksFiles: false });
+    const { caveat } = saved.server;
+    return work({ connection: server.connection, ignored, caveat, lacksFiles: false });
   });
 }
 

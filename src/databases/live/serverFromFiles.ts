@@ -20,6 +20,8 @@ export interface SavedServer {
   connection: ServerConnection;
   /** The errors that a lenient load has ignored. */
   ignored: string;
+  /** What the dump that it has loaded does not keep exactly. */
+  caveat?: string | undefined;
   /** It has the selections, but reading another table may fail. After such an error, the work runs again with more files. */
   lacksFiles: boolean;
 }
