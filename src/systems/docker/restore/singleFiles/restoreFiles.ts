@@ -43,6 +43,7 @@ import { Disks } from '../space/disks';
 import { SparseWriters } from '../../data/sparse/sparseWriters';
 import { measureFiles } from './filesSpace';
 import { PlaceWriter } from '../contents/placeWriter';
+import { leftOutAttributes, lostAttributeLines } from '../volumes/lostAttributes';
 import { ChosenEntries } from './chosenEntries';
 import { VolumeFiles } from './liveFiles';
 import type { RestoreSource, TargetFacts } from '../../changes/model';
@@ -108,6 +109,9 @@ export async function planFiles(
         const exists = (path: string) =>
           files.exists(pathBytes(path).toString('latin1')).catch(() => false);
         if (own.place) {
+          items.push(
+            ...lostAttributeLines([{ id, content: source.contents.get(id), on }], choices),
+          );
           items.push(...loggedFileLines(id, [...selection.paths.keys()], source));
           // A folder keeps its newer files, so it is not replaced as a whole.
           const written = own.changes
@@ -246,6 +250,7 @@ export async function applyFiles(
             store,
             selection,
             sparse: volumes.sparse.find(on, checked.folder),
+            isLeftOut: leftOutAttributes(on, choices),
             signal: context.signal,
             onEnd: (error, isVerified) => selection.readBack(error, isVerified),
           });
