@@ -2,6 +2,7 @@ import { createServer, type IncomingMessage, request, type ServerResponse } from
 import { join } from 'node:path';
 import { createDockerAdapter } from '../../../src/systems/docker/adapter';
 import { swarmConnectionSchema } from '../../../src/systems/docker/config/schema';
+import { FILES_ONLY } from '../filesOnly';
 
 // Backs up one volume consistently, and kills itself at its Nth change of the engine. Arguments: the engine's socket, a
 // folder, the volume, N (0 for never), and `before` or `after` the change. Prints each change, such as `POST
@@ -41,6 +42,12 @@ function proxyRequest(from: IncomingMessage, to: ServerResponse): void {
     to.flushHeaders();
     answer.pipe(to);
   });
+  // It passes on no output of a container.
+  onward.on('upgrade', (_, socket) => {
+    if (isStep) die();
+    socket.destroy();
+    to.destroy();
+  });
   onward.on('error', () => to.destroy());
   to.on('close', () => onward.destroy());
   from.pipe(onward);
@@ -53,6 +60,7 @@ async function main(): Promise<void> {
   const connection = swarmConnectionSchema.parse({
     host: `unix://${proxySocket}`,
     timeouts: { pause: 2 },
+    ...FILES_ONLY,
   });
   const cluster = { name: 'prod', system: 'swarm', connection, secrets: {} };
   const adapter = createDockerAdapter(cluster, {}, { state: folder });

@@ -47,7 +47,7 @@ while folders:
       if not entry.is_symlink():
         visit(entry.path, entry.is_dir(), has_default)
       count += 1
-      if count % 1000 == 0:
+      if count % 100 == 0:
         print("[]", flush=True)
   except OSError:
     # The engine reports what it can't read either.
