@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
-import { pathNotFoundError, unreadableError } from '../../core/contents/errors';
+import { contentsErrors, pathNotFoundError, unreadableError } from '../../core/contents/errors';
 import { formatValue } from '../../core/contents/formatValue';
 import type { SharedObject } from '../../core/contents/share';
+import { hasPrivateKey } from '../../core/masking/shapes';
 import { bytesText } from '../../text/figures';
 import { cliErrors } from '../cliErrors';
 import { readAllPages, openContents, unlockSource } from '../lookup/openContents';
@@ -82,19 +83,33 @@ export function catCommand(program: Command, withCli: WithCli): void {
         await writeResult(cli.terminal, json, { mayBeCut: true });
         return;
       }
-      let read = await operations.contentsRead({ session, path, secrets }, cli.context).catch(fail);
-      if (read.unreadable) throw unreadableError(path, read.unreadable);
+      // A script that reads one key or file must get its bytes, never the mask.
       const isForProgram = cli.out.options.json || !cli.terminal.isTerminal.stdout;
-      // A script that reads one key must get its value, never the mask.
-      if (isForProgram && read.masked === true && read.kind === 'key') {
-        read = await operations.contentsRead({ session, path, secrets: true }, cli.context);
-      }
+      const read = await operations
+        .contentsRead(
+          { session, path, secrets: secrets || (isForProgram ? 'ifVerbatim' : false) },
+          cli.context,
+        )
+        .catch(fail);
+      if (read.unreadable) throw unreadableError(path, read.unreadable);
       const { kind, facts, masked } = read;
       const bytes = Buffer.from(read.bytes);
+      if (!secrets && ['file', 'hardlink'].includes(kind) && isForProgram && hasPrivateKey(bytes))
+        throw contentsErrors.privateKey({
+          message: `${path} contains a private key, so it was not printed.`,
+        });
       const { form, text: shown } = formatValue(bytes);
       const value =
         form === 'binary' ? { base64: bytes.toString('base64') } : { text: bytes.toString('utf8') };
-      cli.out.document({ source: sourceDocument(source), path, kind, form, ...value, facts });
+      cli.out.document({
+        source: sourceDocument(source),
+        path,
+        kind,
+        form,
+        ...value,
+        facts,
+        ...(masked && { masked }),
+      });
       if (masked === true) cli.out.warn('Secrets are masked. To show them, add --show-secrets.');
       if (cli.out.options.json) return;
       // A file or pipe gets the exact bytes. A terminal gets readable text without control characters.

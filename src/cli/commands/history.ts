@@ -7,6 +7,7 @@ import type { Table } from '../../core/model/sheet';
 import { bytesText } from '../../text/figures';
 import { listBackupsOf } from '../lookup/clusterBackups';
 import { withSimilarPath } from '../lookup/missingPath';
+import { EXIT } from '../cliErrors';
 import { requireCluster } from '../configuration';
 import type { WithCli } from '../cli';
 import {
@@ -68,6 +69,8 @@ export function historyCommand(program: Command, withCli: WithCli): void {
       if (withPatches) cli.out.text(versions.map(patch).join('\n'));
       else cli.out.sheet({ tables: [versionsTable(versions)] });
       for (const { id, error } of unread) cli.out.warn(`${id} could not be read: ${error.message}`);
+      // A script must not conclude that there were no other versions.
+      if (unread.length > 0) cli.outcome.exit = EXIT.incomplete;
       // Last, so that a location that does not respond does not delay the versions.
       const notSearched = await reportNotSearched();
       const last = versions.at(-1);

@@ -1,9 +1,11 @@
 import { isDumpId } from '../model/dumpId';
 import { hasCode } from '../errors';
+import { maskBytes, maskText } from '../masking/mask';
 import type { Content, ContentsObject } from '../ports';
 import { applicableEntries } from '../model/sheet';
 import { withoutDumpNoise } from './dumpNoise';
 import { formatValue } from './formatValue';
+import { maskedContent } from './maskedContent';
 
 /** One version of an object, as it is shown. */
 export interface ShownVersion extends Pick<ContentsObject, 'kind' | 'size' | 'attributes'> {
@@ -15,6 +17,7 @@ export interface ShownVersion extends Pick<ContentsObject, 'kind' | 'size' | 'at
 const MAX_SHOWN_BYTES = 1 << 20;
 
 const MASKED_CHANGE = '(changed; the difference is masked)';
+const MASKED_TOO = '(the masked secrets differ too)';
 const UNREAD_CHANGE = "(written again; the value can't be read, and may be the same)";
 
 /** Reads an object for a diff. Its secrets are masked. */
@@ -56,12 +59,33 @@ export function changeTexts(
     (name) => was.get(name) !== is.get(name),
   );
   const lines = (values: typeof was) =>
-    names.map((name) => `(${name}: ${values.get(name) ?? 'none'})`);
+    names.map((name) => `(${name}: ${maskText(String(values.get(name) ?? 'none'))})`);
+  const isMaskedAttribute = lines(was).some((line, at) => line === lines(is)[at]);
   const [texts, note] = contentTexts(before, after);
   const isHidden = note === undefined && texts[0] === texts[1] && names.length === 0;
   const hidden = before.content && after.content ? MASKED_CHANGE : '(changed)';
-  const notes = applicableEntries([note, isHidden && hidden]);
+  const secretsDiffer = isMaskedAttribute || haveOtherSecrets(before.content, after.content);
+  const notes = applicableEntries([note, isHidden ? hidden : secretsDiffer && MASKED_TOO]);
   return [withLines(texts[0], lines(was)), withLines(texts[1], [...lines(is), ...notes])];
+}
+
+/** Masks two texts of a definition for a diff. If they differ, the results differ too. */
+export function maskedTexts(before: string, after: string): [before: string, after: string] {
+  const contentOf = (text: string) => {
+    const bytes = Buffer.from(text);
+    return maskedContent(bytes, maskBytes(bytes));
+  };
+  const [was, is] = [contentOf(before), contentOf(after)];
+  const isHidden = before !== after && was.bytes.equals(is.bytes);
+  const notes = applicableEntries([
+    isHidden ? MASKED_CHANGE : haveOtherSecrets(was, is) && MASKED_TOO,
+  ]);
+  return [was.bytes.toString(), withLines(is.bytes.toString(), notes)];
+}
+
+function haveOtherSecrets(...sides: (Pick<Content, 'secretsDigest'> | undefined)[]): boolean {
+  const [before, after] = sides.map((side) => side?.secretsDigest);
+  return before !== undefined && after !== undefined && before !== after;
 }
 
 /** Formatting JSON hides a change of white space, and a diff editor may ignore it. */

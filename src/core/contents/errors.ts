@@ -18,6 +18,8 @@ export const contentsErrors = errorTable('contents', {
   },
   /** The backup is intact, but the value of an object can't be decrypted or decoded. The message says why. */
   unreadable: { category: 'failed', next: 'Provide the key of the value, or use another backup.' },
+  /** A file for a pipe contains a private key. Masking would damage it, so nothing was printed. */
+  privateKey: { category: 'refused', next: 'To print it with the key, add --show-secrets.' },
   /** The backup's file was changed or damaged while its contents were open. */
   changed: { category: 'failed', next: 'Verify the backup, then open it again.' },
   /** The index next to the backups was changed by another program. */

@@ -1,7 +1,6 @@
 import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsObject, ContentsQuery, RunContext, Unreadable } from '../ports';
 import { defined } from '../util/defined';
-import { MASK } from '../util/redact';
 import { inReadingOrder } from './data/lookUp';
 import { formatValue } from './formatValue';
 
@@ -18,14 +17,12 @@ export interface SharedObject {
   unreadable?: Unreadable;
 }
 
-/** A key with such a name is treated as a secret. */
-const SECRET_NAME = /pass|secret|token|key|credential|private/i;
 /** Larger objects are listed without their content. */
 const MAX_SHARED_BYTES = 1 << 20;
 
 /**
- * Returns all objects below a folder in a form that can be shared: secrets, and the values of keys named like secrets,
- * are masked. `next` continues after the limit.
+ * Returns all objects below a folder in a form that can be shared: their secrets are masked.
+ * `next` continues after the limit.
  *
  * @param secrets turns masking off
  */
@@ -60,8 +57,6 @@ export async function shareContents(
 async function withContent(object: ContentsObject, secrets: boolean): Promise<SharedObject> {
   const { path, kind, size } = object;
   const entry = { path, kind, size };
-  if (!secrets && kind === 'key' && SECRET_NAME.test(path.slice(path.indexOf('/'))))
-    return { ...entry, text: MASK, masked: true };
   const { bytes, masked } = await object.content(secrets);
   const { form } = formatValue(bytes);
   return {

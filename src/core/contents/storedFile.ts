@@ -1,3 +1,5 @@
+import { maskBytes } from '../masking/mask';
+import { isSecretFile } from '../masking/names';
 import type {
   Content,
   ContentsObject,
@@ -9,6 +11,7 @@ import type {
 import { MASK } from '../util/redact';
 import { contentsErrors } from './errors';
 import { fingerprintOf } from './fingerprint';
+import { maskedContent } from './maskedContent';
 import { advise, terminalCommand } from '../advice';
 
 /** Larger files are neither shown nor searched. */
@@ -104,7 +107,8 @@ export function describeFile(file: Omit<WalkedFile, 'checksum'>) {
   const { path, kind, size, attributes, facts = {}, changed } = file;
   const contains = (text: Buffer) =>
     kind === 'symlink' && Buffer.from(String(attributes?.['link'] ?? '')).includes(text);
-  return { path, kind, size, attributes, facts, changed, secret: false, contains };
+  const secret = isSecretFile(path, size);
+  return { path, kind, size, attributes, facts, changed, secret, isVerbatim: true, contains };
 }
 
 export function fileObject(record: FileRecord, read: ReadPlainRanges): ContentsObject {
@@ -156,16 +160,7 @@ export async function fileContent(
   }
   const bytes = Buffer.alloc(size);
   await fill(bytes);
-  const shown = secrets ? bytes : maskPrivateKeys(bytes);
-  return { bytes: shown, masked: shown !== bytes, facts };
-}
-
-/** Appears in the first and the last line of every private key. */
-export const PRIVATE_KEY_MARK = 'PRIVATE KEY-----';
-
-/** Masks private keys. Returns the same buffer if there are none. */
-function maskPrivateKeys(bytes: Buffer): Buffer {
-  if (!bytes.includes(PRIVATE_KEY_MARK)) return bytes;
-  const key = /(-----BEGIN [A-Z ]*PRIVATE KEY-----)[\s\S]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g;
-  return Buffer.from(bytes.toString('latin1').replace(key, `$1\n${MASK}\n$2`), 'latin1');
+  if (secrets) return { bytes, masked: false, facts };
+  const shown = isSecretFile(path, size) ? Buffer.from(MASK) : maskBytes(bytes);
+  return { ...maskedContent(bytes, shown), facts };
 }

@@ -1,11 +1,18 @@
 import { hash } from 'node:crypto';
+import { maskBytes, maskText } from '../masking/mask';
+import { secrecyOfPath } from '../masking/names';
+import { isHarmless, looksRandom } from '../masking/values';
 import type { ContentsObject, WalkedObject, WalkSummary } from '../ports';
 import { defined } from '../util/defined';
 import { MASK } from '../util/redact';
 import { fingerprintOf } from './fingerprint';
+import { maskedContent } from './maskedContent';
 import { containsText } from './textSearch';
 
-/** An object without its value. */
+/** Whether a value is a switch, a reference or random shows in this many bytes. */
+const START_BYTES = 1024;
+
+/** An object without its value. `secret` leaves out what only reading all of the value would find. */
 export interface ValueRecord extends Omit<
   ContentsObject,
   'contains' | 'content' | 'stream' | 'exported' | 'original' | 'model'
@@ -25,7 +32,8 @@ export function describeValue(object: WalkedObject): ValueRecord {
     path,
     kind,
     size: object.size ?? value.length,
-    secret: object.isSecret === true || masked !== undefined,
+    secret: object.isSecret === true || masked !== undefined || isSecretKey(object),
+    isVerbatim: object.isVerbatim ?? kind === 'key',
     fingerprint: fingerprint(object.compared ?? value),
     baseFingerprint: base && fingerprint(base),
     unreadable: object.unreadable,
@@ -38,8 +46,20 @@ export function describeValue(object: WalkedObject): ValueRecord {
   };
 }
 
-/** Returns the value of a text object, and its masked value if that differs. */
-export function textValue(text: string, masked: string): Pick<WalkedObject, 'value' | 'masked'> {
+function isSecretKey({ kind, path, value }: WalkedObject): boolean {
+  const secrecy = kind === 'key' ? secrecyOfPath(path) : undefined;
+  if (secrecy === undefined) return false;
+  const start = value.toString('latin1', 0, START_BYTES).trim();
+  if (secrecy === 'secret') return !isHarmless(start);
+  return /^[\w+/=.:-]+$/.test(start) && looksRandom(start);
+}
+
+/**
+ * Returns the value of a text object, and its masked value if that differs.
+ * @param shown the text without the parts that the type knows to be secret
+ */
+export function textValue(text: string, shown = text): Pick<WalkedObject, 'value' | 'masked'> {
+  const masked = maskText(shown);
   return { value: Buffer.from(text), masked: masked === text ? undefined : Buffer.from(masked) };
 }
 
@@ -51,16 +71,22 @@ export function valueObject(
 ): ContentsObject {
   const { path, kind, size, secret, fingerprint, facts, changed, valueBytes, maskedBytes } = record;
   const unreadable = defined({ unreadable: record.unreadable });
-  /** Returns undefined if all of it is hidden. */
-  const visible = (secrets: boolean): Buffer | undefined => {
-    if (secrets || !secret) return read(0, valueBytes);
-    return maskedBytes === undefined ? undefined : read(valueBytes, maskedBytes);
+  const isHidden = secret && maskedBytes === undefined;
+  const stored = () => read(0, valueBytes);
+  const shown = (value: Buffer) => {
+    if (isHidden) return Buffer.from(MASK);
+    return maskedBytes === undefined ? maskBytes(value) : read(valueBytes, maskedBytes);
   };
   return {
     path,
     kind,
     size,
-    secret,
+    get secret() {
+      if (secret) return true;
+      const value = stored();
+      return shown(value) !== value;
+    },
+    isVerbatim: record.isVerbatim,
     fingerprint,
     baseFingerprint: record.baseFingerprint,
     ...unreadable,
@@ -69,17 +95,19 @@ export function valueObject(
     changed,
     model,
     contains(text, secrets) {
-      const bytes = visible(secrets);
-      return bytes !== undefined && containsText(bytes, text);
+      const value = stored();
+      if (!containsText(value, text)) return false;
+      return secrets || (!isHidden && containsText(shown(value), text));
     },
     content(secrets) {
-      const bytes = visible(secrets) ?? Buffer.from(MASK);
-      return Promise.resolve({ bytes, masked: secret && !secrets, facts, ...unreadable });
+      const value = stored();
+      const content = maskedContent(value, secrets ? value : shown(value));
+      return Promise.resolve({ ...content, facts, ...unreadable });
     },
     original: () =>
       record.originalBytes === undefined
         ? undefined
         : read(valueBytes + (maskedBytes ?? 0), record.originalBytes),
-    exported: () => exportObject?.({ path, kind, facts, value: read(0, valueBytes) }),
+    exported: () => exportObject?.({ path, kind, facts, value: stored() }),
   };
 }

@@ -3,6 +3,7 @@ import type { Fingerprints } from '../contents/fingerprint';
 import { fileFingerprint } from '../contents/storedFile';
 import { describeValue } from '../contents/storedValue';
 import { throwIfCancelled } from '../errors';
+import { isSecretFile } from '../masking/names';
 import type { DataContent } from '../model/incrementalData';
 import type {
   Contents,
@@ -62,7 +63,8 @@ export class ListingBuilder implements ObjectVisitor {
 
   file(file: WalkedFile): void {
     const { path, kind, size, sameAs } = file;
-    this.add({ path, kind, size, fingerprint: fileFingerprint(file), secret: false });
+    const secret = isSecretFile(path, size);
+    this.add({ path, kind, size, fingerprint: fileFingerprint(file), secret });
     if (sameAs === undefined) return;
     const links = this.#hardLinks.get(sameAs) ?? [];
     links.push(this.#count - 1);

@@ -116,7 +116,7 @@ export interface ContentsEntry {
   objectCount?: number;
   /** Of a table or a database, with the word of its type for a row. */
   rowCount?: { rows: number; noun: string; isEstimate?: true };
-  /** Part of the content is masked unless secrets are requested. */
+  /** Part of the content is masked unless secrets are requested. The index does not look into keys and files for it. */
   secret?: boolean;
   facts?: Content['facts'];
   changed?: NonNullable<ContentsObject['changed']>;
@@ -128,7 +128,10 @@ export interface ContentsObject {
   readonly kind: string;
   /** Bytes of its content. */
   readonly size: number;
+  /** Something in it is masked. For a file, only its name counts. */
   readonly secret: boolean;
+  /** As in `WalkedObject`. */
+  readonly isVerbatim?: boolean | undefined;
   /** Metadata, such as flags and the last change. */
   readonly facts: ObjectFacts;
   /** The fact that shows the last change: a time in ISO 8601, or a number that grows with time. */
@@ -168,6 +171,8 @@ export interface Content {
   bytes: Buffer;
   /** Secrets in it were masked. */
   masked?: boolean;
+  /** Changes with the masked secrets. It could confirm a guess, so it is never shown. */
+  secretsDigest?: string;
   /** The bytes are only a placeholder. */
   unreadable?: Unreadable;
   facts: ContentsObject['facts'];

@@ -67,9 +67,11 @@ export interface WalkedObject {
   value: Buffer;
   /** The part of the value that decides whether the object has changed. Default: all of it. */
   compared?: string;
-  /** The whole value is a secret. */
+  /** The value is what a user has stored, and not the type's description. Default: true for the kind `key`. */
+  isVerbatim?: boolean;
+  /** The whole value is a secret. The core finds the secrets that a name or a form gives away. */
   isSecret?: boolean;
-  /** The value without its secrets, if only parts of it are secret. */
+  /** The value as it is shown, if that differs. It must have passed the core's masker: see `textValue`. */
   masked?: Buffer | undefined;
   /** The object as it is stored, for the type's `Undoer`. It is never shown, searched or compared. */
   original?: Buffer;
@@ -82,7 +84,7 @@ export interface WalkedObject {
   base?: Buffer | undefined;
   /** Set if the value can't be decrypted or decoded. `value` is then only a placeholder for the editor. */
   unreadable?: Unreadable | undefined;
-  /** What makes the object count as changed besides its value, such as flags. Diffs show it, and never mask it. */
+  /** What makes the object count as changed besides its value, such as flags. Diffs show it. */
   attributes?: ObjectFacts | undefined;
   /** Metadata to show. It does not count as a change. */
   facts?: ObjectFacts;

@@ -1,51 +1,43 @@
 import type { DataObject, FileVisitor, WalkedFile } from '../ports';
-import { MAX_FILE_BYTES, PRIVATE_KEY_MARK } from '../contents/storedFile';
+import { MAX_FILE_BYTES } from '../contents/storedFile';
+import { StreamMasker } from '../masking/mask';
+import { isSecretFile } from '../masking/names';
 import type { SearchOutcome, SkipReason } from './search';
-import { TextSearch } from '../contents/textSearch';
+import { containsText, TextSearch } from '../contents/textSearch';
 
 /** A zero byte within this many bytes marks a file as binary, as in git (xdiff-interface.c, buffer_is_binary). */
 const BINARY_PROBE_BYTES = 8000;
-/** More than the first or the last line of any private key. */
-const KEY_LINE_BYTES = 100;
-const KEY_BEGIN = /-----BEGIN [A-Z ]*$/;
-const KEY_END = /-----END [A-Z ]*$/;
 
 /** Returns why a file is not searched, if that is known without its bytes. */
-export function skipReasonOf({
-  size,
-  isSparse,
-}: Pick<WalkedFile, 'size' | 'isSparse'>): SkipReason | undefined {
+export function skipReasonOf(
+  { path, size, isSparse }: Pick<WalkedFile, 'path' | 'size' | 'isSparse'>,
+  secrets: boolean,
+): SkipReason | undefined {
+  if (!secrets && isSecretFile(path, size)) return 'masked';
   if (size > MAX_FILE_BYTES) return 'large';
   return isSparse === true ? 'binary' : undefined;
 }
 
 /** Searches one file while its bytes are streamed, in constant memory. */
 export class FileSearch {
-  /** Searches the bytes since the last private key. */
-  private shown: TextSearch;
-  /** The end of the bytes so far, because the line of a key can span two blocks. */
-  private tail: Buffer = Buffer.alloc(0);
+  private readonly search: TextSearch;
+  /** Undefined if secrets are searched too. */
+  private readonly masker: StreamMasker | undefined;
   private bytes = 0;
   private skipped: 'binary' | 'large' | undefined;
-  private isFound = false;
-  private isInKey = false;
-  private hasKey = false;
 
-  /** @param secrets also searches private keys */
-  constructor(
-    private readonly text: Buffer,
-    private readonly secrets: boolean,
-  ) {
-    this.shown = new TextSearch(text);
+  constructor(text: Buffer, secrets: boolean) {
+    this.search = new TextSearch(text);
+    // Masking all of a large dump would take many times as long as searching it.
+    const matters = (window: string) => containsText(Buffer.from(window, 'latin1'), text);
+    this.masker = secrets
+      ? undefined
+      : new StreamMasker((masked) => this.search.push(masked), matters);
   }
 
   /** The rest of the file is not needed. */
   get isDecided(): boolean {
-    return this.skipped !== undefined || (this.isFound && this.bytes >= BINARY_PROBE_BYTES);
-  }
-
-  get outcome(): SearchOutcome {
-    return this.skipped ?? (this.isFound ? 'match' : this.hasKey ? 'masked' : 'noMatch');
+    return this.skipped !== undefined || (this.search.isFound && this.bytes >= BINARY_PROBE_BYTES);
   }
 
   push(block: Buffer): void {
@@ -54,39 +46,15 @@ export class FileSearch {
     this.bytes += block.length;
     if (probed.includes(0)) this.skipped = 'binary';
     else if (this.bytes > MAX_FILE_BYTES) this.skipped = 'large';
-    else this.search(Buffer.concat([this.tail, block]));
+    else (this.masker ?? this.search).push(block);
   }
 
-  private search(window: Buffer): void {
-    let rest = window;
-    let searched = this.tail.length;
-    for (;;) {
-      const line = this.secrets ? undefined : findKeyLine(rest, this.isInKey ? KEY_END : KEY_BEGIN);
-      if (!this.isInKey) {
-        this.shown.push(rest.subarray(searched, line?.end));
-        this.isFound ||= this.shown.isFound;
-      }
-      if (line === undefined) break;
-      // The first and the last line of a key are not masked.
-      rest = rest.subarray(this.isInKey ? line.start : line.end);
-      searched = 0;
-      this.shown = new TextSearch(this.text);
-      this.isInKey = !this.isInKey;
-      this.hasKey = true;
-    }
-    this.tail = rest.subarray(-KEY_LINE_BYTES);
+  /** Call it after the last block. */
+  finish(): SearchOutcome {
+    if (!this.isDecided) this.masker?.end();
+    if (this.skipped !== undefined) return this.skipped;
+    return this.search.isFound ? 'match' : this.masker?.hasMasked ? 'masked' : 'noMatch';
   }
-}
-
-/** @param before matches the text before `PRIVATE_KEY_MARK` */
-function findKeyLine(bytes: Buffer, before: RegExp): { start: number; end: number } | undefined {
-  for (let at = -1; (at = bytes.indexOf(PRIVATE_KEY_MARK, at + 1)) >= 0;) {
-    const end = at + PRIVATE_KEY_MARK.length;
-    const from = Math.max(0, end - KEY_LINE_BYTES);
-    const found = before.exec(bytes.toString('latin1', from, at));
-    if (found !== null) return { start: from + found.index, end };
-  }
-  return undefined;
 }
 
 /** Reads a file in a repository until the result is known. */
@@ -100,7 +68,7 @@ export async function searchDataFile(
     search.push(block);
     if (search.isDecided) break;
   }
-  return search.outcome;
+  return search.finish();
 }
 
 /** Searches all files of a backup while it is walked. */
@@ -119,7 +87,7 @@ export class StreamedFilesSearch implements FileVisitor {
   }
 
   file(file: WalkedFile): void {
-    const own = skipReasonOf(file) ?? this.current?.outcome ?? 'noMatch';
+    const own = skipReasonOf(file, this.secrets) ?? this.current?.finish() ?? 'noMatch';
     this.current = undefined;
     const outcome = file.sameAs === undefined ? own : this.outcomeOf(file.sameAs);
     // Of two files with the same path, the later one counts.

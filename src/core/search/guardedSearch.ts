@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { maskText } from '../masking/mask';
 import type { ContentsObject } from '../ports';
 import type { SearchOutcome } from './search';
 
@@ -9,7 +10,7 @@ const LOGIN_IN_ADDRESS = /:[^\s@]{1,500}@/;
 
 /** Whether a text mentions a secret. It errs on the side of yes, much more than masking does. */
 export function suggestsSecret(text: string): boolean {
-  return SECRET_WORD.test(text) || LOGIN_IN_ADDRESS.test(text);
+  return SECRET_WORD.test(text) || LOGIN_IN_ADDRESS.test(text) || maskText(text) !== text;
 }
 
 /**

@@ -221,7 +221,7 @@ export class HistorySearch {
     if (guarded) return searchGuarded(object, text);
     if (object.stream === undefined) return searchValue(object, this.needle, secrets);
     if (object.contains(this.needle, secrets)) return 'match';
-    return isInRepository(object) ? skipReasonOf(object) : files.outcomeOf(object.path);
+    return isInRepository(object) ? skipReasonOf(object, secrets) : files.outcomeOf(object.path);
   }
 
   private recordSkipped({ path, spans }: IndexedObject): void {

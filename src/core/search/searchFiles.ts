@@ -23,7 +23,7 @@ interface FoundFiles {
   found: SearchMatch[];
   next?: string;
   left: SkippedFiles;
-  /** How many files have a private key that was not searched. Absent if none. */
+  /** How many files have a secret that was not searched. Absent if none. */
   secretsLeft?: number;
 }
 
@@ -63,7 +63,8 @@ export async function searchFiles(
       if (by !== 'value' && path.toLowerCase().includes(lower)) continue;
       if (!file.isCurrent()) continue;
       seen ??=
-        skipReasonOf(file) ?? (yield* searchFile(file, new FileSearch(bytes, secrets), block));
+        skipReasonOf(file, secrets) ??
+        (yield* searchFile(file, new FileSearch(bytes, secrets), block));
       if (seen === 'binary' || seen === 'large') left[seen]++;
       if (seen === 'masked') secretsLeft = (secretsLeft ?? 0) + 1;
       if (seen === 'match') found.set(path, { path, kind: 'file', by: 'value' });
@@ -85,7 +86,7 @@ function* searchFile(
     // The buffer is full when the generator resumes.
     search.push(into);
   }
-  return search.outcome;
+  return search.finish();
 }
 
 /** As `searchFiles`, for an incremental backup. */
@@ -99,19 +100,22 @@ async function searchData(
   const found: SearchMatch[] = [];
   const left = { binary: 0, large: 0 };
   const lower = text.toLowerCase();
+  let secretsLeft: number | undefined;
   async function* paths() {
     for await (const object of contents.walk(below)) {
       const { path } = object;
       if (!path.startsWith(below)) break;
       if (!isInRepository(object) || (by !== 'value' && path.toLowerCase().includes(lower)))
         continue;
-      if (skipReasonOf(object) === undefined) yield path;
-      else if (from === '0') left.large++;
+      const reason = skipReasonOf(object, secrets);
+      if (reason === undefined) yield path;
+      else if (from !== '0') continue;
+      else if (reason === 'masked') secretsLeft = (secretsLeft ?? 0) + 1;
+      else left.large++;
     }
   }
   await data.list(below, context);
   let rank = -1;
-  let secretsLeft: number | undefined;
   for await (const file of data.read(paths(), context)) {
     if (++rank < Number(from)) continue;
     if (found.length === limit)

@@ -129,15 +129,21 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       return listFolder(sessionContents(session), path, query, context);
     },
 
-    /** Reads one object. @param secrets shows secrets unmasked @throws `contents.notThere` */
+    /**
+     * Reads one object.
+     *
+     * @param secrets shows secrets unmasked; `ifVerbatim`: only those in a key, a file and the like
+     * @throws `contents.notThere`
+     */
     async contentsRead(
-      { session, path, secrets }: PathParams & { secrets: boolean },
+      { session, path, secrets }: PathParams & { secrets: boolean | 'ifVerbatim' },
       context: RunContext,
     ) {
       const contents = sessionContents(session);
       const object = contents.raw?.find(path) ?? (await findObject(contents, path, context));
       if (object === undefined) throw pathNotFoundError(path);
-      return { kind: object.kind, ...(await object.content(secrets)) };
+      const isExact = secrets === 'ifVerbatim' ? object.isVerbatim === true : secrets;
+      return { kind: object.kind, ...(await object.content(isExact)) };
     },
 
     /** @returns `files`: the bytes that `contentsFindInFiles` would search; absent if there are no files */

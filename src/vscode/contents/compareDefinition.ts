@@ -2,6 +2,7 @@ import * as vscode from 'vscode';
 import type { ContentsItem } from '../../core/model/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import { timeText } from '../../text/localTime';
+import { maskedTexts } from '../../core/contents/changeTexts';
 import { openReadOnlyText, readBackupText } from '../documents/definitionContent';
 import { backupObjectTitle, objectNameOf } from '../documents/definitionUris';
 import { dismiss } from '../ui/dismissal';
@@ -103,13 +104,14 @@ async function openDiff(
     services.machines.of(entry).call('liveText', { cluster, id }),
   );
   const { text, created } = archived;
+  const [shownSaved, shownLive] = maskedTexts(text ?? '', live ?? '');
   const left =
     text === undefined
       ? await openReadOnlyText(`${objectNameOf(id)} (not in the ${noun})`, { of: 'nothing' }, '')
       : await openReadOnlyText(
           backupObjectTitle(id, created, noun),
           { of: 'backup', server: entry.server, path, id, as: 'portable' },
-          text,
+          shownSaved,
         );
   const right =
     live === undefined
@@ -117,7 +119,7 @@ async function openDiff(
       : await openReadOnlyText(
           `${objectNameOf(id)} (${name} now)`,
           { of: 'live', cluster: entry.key, id },
-          live,
+          shownLive,
         );
   const when = created === undefined ? noun : `${noun} of ${timeText(created)}`;
   const title = [

@@ -5,7 +5,7 @@ import { backupEditor } from '../../ids';
 import { backupTimeText } from '../../sheets/rows/backupTime';
 import { isTextFormat } from '../../systems/formats';
 import { timeText } from '../../text/localTime';
-import { openReadOnlyText, readBackupText } from '../documents/definitionContent';
+import { readBackupText, showMaskedText } from '../documents/definitionContent';
 import { pageUri } from '../documents/pageUri';
 import { expectPageOf } from './hostedPanel';
 import type { Services } from '../services';
@@ -23,10 +23,7 @@ export async function openBackup(services: Services, argument?: ClusterArgument)
   const { entry, backup } = chosen;
   if (!isStored(backup)) expectPageOf({ entry, backup });
   else if (isTextFormat(backup.files[0].manifest.format)) {
-    await vscode.window.showTextDocument(
-      await exportUri(services, entry, backup.files[0]),
-      options,
-    );
+    await showExport(services, entry, backup.files[0], options);
     return;
   }
   const name = backup.undated ? backupName(backup) : backupTimeText(backup, backup.created);
@@ -34,14 +31,15 @@ export async function openBackup(services: Services, argument?: ClusterArgument)
   await vscode.commands.executeCommand('vscode.openWith', uri, backupEditor, options);
 }
 
-/** Reads an export as a text document, whose title says that it is not a backup. */
-async function exportUri(
+/** Shows an export as a text document, whose title says that it is not a backup. */
+async function showExport(
   services: Services,
   { server, config, definition }: ClusterEntry,
   { path, manifest }: BackupFile,
-): Promise<vscode.Uri> {
+  options: vscode.TextDocumentShowOptions,
+): Promise<void> {
   const { text = '' } = await readBackupText(services, { server }, { path });
   const noun = definition.capabilities.exports?.title ?? 'Export';
   const title = `${noun} of ${config.name} (${timeText(manifest.created)}), not a backup`;
-  return openReadOnlyText(title, { of: 'export', server, path }, text);
+  await showMaskedText(services, title, { of: 'export', server, path }, text, options);
 }

@@ -3,6 +3,7 @@ import * as vscode from 'vscode';
 import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { CallOptions } from '../../servers/workers/caller';
 import { coreErrors } from '../../core/errors';
+import { maskText } from '../../core/masking/mask';
 import type { DecryptionSecrets, TextForm } from '../../core/ports';
 import { withNamesAsLabels, pruneDocument } from '../../sheets/prune';
 import { fullTimeText } from '../../text/localTime';
@@ -63,13 +64,16 @@ export async function provideDefinitionText(services: Services, uri: vscode.Uri)
   if (services.store.entriesOn(on).length === 0) await services.store.reload(on);
   if (query.of === 'object')
     return (await import('./objectDocuments')).reloadObjectText(services, query);
-  if (query.of === 'backup' || query.of === 'export')
-    return (await readBackupText(services, on, query)).text ?? '';
+  if (query.of === 'backup' || query.of === 'export') {
+    const { text = '' } = await readBackupText(services, on, query);
+    return query.secrets ? text : maskText(text);
+  }
   const entry = services.store.entries.find(({ key }) => key === query.cluster);
   if (entry === undefined) throw sourceGoneError('The cluster is no longer configured.');
   if (query.of === 'prune') return loadPrunePlanText(services, entry);
   const cluster = await services.store.resolve(entry, 'stored');
-  return (await services.machines.of(entry).call('liveText', { cluster, id: query.id })) ?? '';
+  const live = await services.machines.of(entry).call('liveText', { cluster, id: query.id });
+  return maskText(live ?? '');
 }
 
 async function loadPrunePlanText(services: Services, entry: ClusterEntry): Promise<string> {
@@ -105,12 +109,28 @@ export async function openBackupText(
   const query = { server, path, id, as };
   const { text, created } = await readBackupText(services, { server }, query, decryption);
   if (text === undefined) throw sourceGoneError(`The backup does not contain ${id} in this form.`);
-  const uri = await openReadOnlyText(
-    backupObjectTitle(id, created),
-    { of: 'backup', ...query },
-    text,
-  );
-  await vscode.window.showTextDocument(uri, { preview: true });
+  await showMaskedText(services, backupObjectTitle(id, created), { of: 'backup', ...query }, text);
+}
+
+export const SHOW_SECRETS = 'Show Secrets';
+
+/** Shows a text of a backup. Its secrets are masked until the user asks for them. */
+export async function showMaskedText(
+  { ui }: Services,
+  title: string,
+  query: Extract<DefinitionQuery, { of: 'backup' | 'export' }>,
+  text: string,
+  options: vscode.TextDocumentShowOptions = { preview: true },
+): Promise<void> {
+  const masked = maskText(text);
+  await vscode.window.showTextDocument(await openReadOnlyText(title, query, masked), options);
+  if (masked === text) return;
+  // Not awaited, because the user may never answer.
+  void ui.info('Secrets in this document are masked.', SHOW_SECRETS).then(async (answer) => {
+    if (answer === undefined) return;
+    const uri = await openReadOnlyText(`${title}, with secrets`, { ...query, secrets: true }, text);
+    await vscode.window.showTextDocument(uri, { preview: true });
+  });
 }
 
 /**

@@ -5,6 +5,8 @@ import { timeText } from '../../text/localTime';
 
 /** Where a file is, unless on this machine. */
 const server = z.string().optional();
+/** Shows secrets unmasked. */
+const secrets = z.literal(true).optional();
 
 const querySchema = z.discriminatedUnion('of', [
   z.object({
@@ -14,6 +16,7 @@ const querySchema = z.discriminatedUnion('of', [
     path: z.string(),
     id: z.string(),
     as: z.enum(['json', 'compose', 'portable']),
+    secrets,
   }),
   /** An object in a backup's contents, by its path. */
   z.object({
@@ -25,11 +28,10 @@ const querySchema = z.discriminatedUnion('of', [
     cluster: z.string().optional(),
     path: z.string(),
     form: z.enum(['json', 'yaml', 'text', 'binary']),
-    /** Shows secrets unmasked. */
-    secrets: z.literal(true).optional(),
+    secrets,
   }),
   /** A whole export. */
-  z.object({ of: z.literal('export'), server, path: z.string() }),
+  z.object({ of: z.literal('export'), server, path: z.string(), secrets }),
   z.object({ of: z.literal('live'), cluster: z.string(), id: z.string() }),
   /**
    * A platform's settings before or after a change. The text is in the URI, because it is short and the new settings

@@ -4,7 +4,7 @@ import { changeTexts, type ShownVersion, textOf } from '../../core/contents/chan
 import { type FormattedValue, formatValue } from '../../core/contents/formatValue';
 import { coreErrors, isClusterBackupError } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
-import { readWithDecryption, openReadOnlyText } from './definitionContent';
+import { readWithDecryption, openReadOnlyText, SHOW_SECRETS } from './definitionContent';
 import { type DefinitionQuery, definitionUri } from './definitionUris';
 import { commands } from '../../ids';
 import { runCommand } from '../commands/runCommand';
@@ -13,8 +13,6 @@ import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
 import type { ListedBackup } from '../store/clusterStore';
 import { backupName } from '../tree/backupItem';
 import { type BrowsableContents, openFileContents, openSource } from './openContents';
-
-const SHOW_SECRETS = 'Show Secrets';
 
 /** Opens an object as a read-only document. Its secrets are masked until the user asks for them. */
 export async function openObject(

@@ -2,6 +2,7 @@ import * as vscode from 'vscode';
 import type { SourceRef } from '../../runtime/storage/sourceRef';
 import type { DecryptionSecrets } from '../../core/ports';
 import { commands } from '../../ids';
+import { maskedTexts } from '../../core/contents/changeTexts';
 import { openReadOnlyText, readBackupText } from '../documents/definitionContent';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -79,10 +80,11 @@ async function compareDefinitions(
   const live = await withStatusBarProgress(`Loading ${id}`, () =>
     services.machines.of(entry).call('liveText', { cluster, id }),
   );
+  const [shownLive, shownSaved] = maskedTexts(live ?? '', text);
   const left = await (live === undefined
     ? openReadOnlyText(`${id} (not in ${now})`, { of: 'nothing' }, '')
-    : openReadOnlyText(`${id} (${now})`, { of: 'live', cluster: entry.key, id }, live));
-  const right = await openReadOnlyText(`${id} (${name})`, { of: 'backup', ...saved }, text);
+    : openReadOnlyText(`${id} (${now})`, { of: 'live', cluster: entry.key, id }, shownLive));
+  const right = await openReadOnlyText(`${id} (${name})`, { of: 'backup', ...saved }, shownSaved);
   await showDiff(left, right, `${id}: ${now} ↔ ${name}`);
   if (live === text)
     void services.ui.info(`The definition of ${id} is the same, so only its data can differ.`);

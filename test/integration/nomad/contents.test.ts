@@ -16,7 +16,8 @@ describe('The contents of a Nomad backup', function () {
 
   async function output(...args: string[]): Promise<string> {
     const { out, err } = await site.cli.run(args);
-    assert.doesNotMatch(out + err, new RegExp(`hush-|${nomad.token}`));
+    // HEAT, FLOUR and YEAST are ordinary variables.
+    assert.doesNotMatch(out + err, new RegExp(`hush-(?!env|local|template)|${nomad.token}`));
     return out + err;
   }
 
@@ -57,7 +58,7 @@ describe('The contents of a Nomad backup', function () {
     assert.match(await output('cat', id, 'job/bakery/oven'), /--say=\*{8}!/);
     assert.match(await output('find', id, 'oven:7'), /source\/bakery\/oven/);
     assert.match(
-      await output('find', id, 'hush'),
+      await output('find', id, 'sh-registry'),
       /^No matches.*\n.*compressed part \(job\/bakery/,
     );
   });

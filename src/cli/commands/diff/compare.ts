@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { maskedTexts } from '../../../core/contents/changeTexts';
 import { coreErrors } from '../../../core/errors';
 import { unknownItemError } from '../../options/restoreChoices';
 import type { Cli, WithCli } from '../../cli';
@@ -39,13 +40,14 @@ export function compareCommand(program: Command, withCli: WithCli): void {
       const live = await (await cli.operations()).liveText({ cluster, id }, cli.context);
       const same = backedUpText === live;
       const { unifiedDiff } = await import('../../terminal/unifiedDiff');
+      const [saved, now] = maskedTexts(backedUpText, live ?? '');
       const patch = same
         ? ''
         : unifiedDiff(
-            { name: `${source.name} ${id}`, text: backedUpText },
+            { name: `${source.name} ${id}`, text: saved },
             {
               name: `${options.to} ${id}`,
-              text: live ?? '',
+              text: now,
               state: live === undefined ? 'missing' : 'now',
             },
           );

@@ -10,7 +10,6 @@ import {
   type RecordValue,
   recordValueText,
 } from '../../shared/raft/msgpack';
-import { SECRET_PATH } from '../../shared/secretNames';
 
 const EMPTY = Buffer.alloc(0);
 
@@ -20,10 +19,9 @@ export function keyObject(record: Buffer): WalkedObject {
   const path = keyPath(bytesOf(fields['Key']), fields);
   const value = bytesOf(fields['Value']);
   const facts = factsOf(fields, KEY_FACTS);
-  const isSecret = value.length > 0 && SECRET_PATH.test(path);
   // The session of a lock is not part of the content.
   const attributes = facts['Flags'] === undefined ? undefined : { Flags: facts['Flags'] };
-  return { path, kind: 'key', value, isSecret, attributes, facts, changed: facts['ModifyIndex'] };
+  return { path, kind: 'key', value, attributes, facts, changed: facts['ModifyIndex'] };
 }
 
 function bytesOf(value: RecordValue | undefined): Buffer {
@@ -56,22 +54,15 @@ export const exportKey: NonNullable<WalkSummary['exportObject']> = ({
 export function recordObject(record: Buffer): WalkedObject {
   const { path, kind, value } = decodeRecord(record);
   const { CreateIndex: _, ModifyIndex: __, ...rest } = value;
-  const json = (secrets: boolean) => {
-    // Only in configuration entries can zero mean something other than "not set".
-    const plain = toApiJson(rest, { secrets, zeros: kind === 'config', free: false });
-    return `${JSON.stringify(plain ?? {}, null, 2)}\n`;
-  };
-  const masked = json(false);
+  // Only in configuration entries can zero mean something other than "not set".
+  const plain = (toApiJson(rest, { zeros: kind === 'config', free: false }) ?? {}) as object;
+  const json = (fields: object) => `${JSON.stringify(fields, null, 2)}\n`;
+  const text = json(plain);
+  const texts = textValue(text, 'SecretID' in plain ? json({ ...plain, SecretID: MASK }) : text);
   const facts = factsOf(value, INDEXES);
-  const size = Buffer.byteLength(masked);
-  return {
-    path,
-    kind,
-    ...textValue(json(true), masked),
-    size,
-    facts,
-    changed: facts['ModifyIndex'],
-  };
+  // The size must not give away the length of a secret.
+  const size = (texts.masked ?? texts.value).length;
+  return { path, kind, ...texts, size, facts, changed: facts['ModifyIndex'] };
 }
 
 const INDEXES = ['CreateIndex', 'ModifyIndex'];
@@ -98,12 +89,9 @@ export const USER_DEFINED_FIELDS = new Set([
   'Set',
   'TaggedAddresses',
 ]);
-const SECRET_FIELD =
-  /(SecretID|Token|Secret|Password|ServiceAccountJWT|PrivateKey|Authorization)$/i;
 const DURATION_FIELD = /(After|Delay|Interval|Timeout|TTL)$/;
 
 interface JsonOptions {
-  secrets: boolean;
   /** Keeps 0 and false. */
   zeros: boolean;
   /** True inside a field with user-defined content. */
@@ -117,7 +105,7 @@ interface JsonOptions {
  * @param field the name of the field that has this value
  */
 function toApiJson(value: RecordValue, options: JsonOptions, field = ''): unknown {
-  const { zeros, free, secrets } = options;
+  const { zeros, free } = options;
   if (Array.isArray(value)) {
     // Empty array items are kept, unlike empty fields.
     const items = value.map(
@@ -127,7 +115,6 @@ function toApiJson(value: RecordValue, options: JsonOptions, field = ''): unknow
   }
   if (Buffer.isBuffer(value)) {
     if (value.length === 0 && !free) return undefined;
-    if (value.length > 0 && !secrets && SECRET_FIELD.test(field)) return MASK;
     return field === 'Hash' ? value.toString('base64') : recordValueText(value);
   }
   if (typeof value === 'object' && value !== null) {
@@ -136,7 +123,7 @@ function toApiJson(value: RecordValue, options: JsonOptions, field = ''): unknow
       .sort()
       .map((name) => {
         const inner = value[name] ?? null;
-        return [name, toApiJson(inner, inside, SECRET_FIELD.test(field) ? field : name)] as const;
+        return [name, toApiJson(inner, inside, name)] as const;
       })
       .filter(([, plain]) => plain !== undefined);
     return fields.length === 0 && !free ? undefined : Object.fromEntries(fields);

@@ -7,7 +7,6 @@ import type {
   SnapshotFormat,
   AllFormats,
 } from '../../../core/ports';
-import { MASK } from '../../../core/util/redact';
 import { MarathonChecker } from './checker';
 import { describeExport } from './sheet';
 import { canonicalJson, exportText, objectText, walkTree } from './tree';
@@ -21,9 +20,6 @@ export const marathonFormat = (formats: AllFormats): SnapshotFormat<MarathonChec
   describe: describeExport,
   texts: exportTexts,
 });
-
-/** Matches a variable whose name suggests a secret. */
-const SECRET_VARIABLE = /"(?=[^"]*(?:pass|secret|token|credential))([^"]*)": "(?:[^"\\]|\\.)+"/gi;
 
 /** Walks the groups, apps and pods, once the whole export is parsed. */
 function marathonWalker(parser: MarathonChecker, visitor: ObjectVisitor): ObjectWalker {
@@ -39,8 +35,7 @@ function marathonWalker(parser: MarathonChecker, visitor: ObjectVisitor): Object
           groups: undefined,
           pods: undefined,
         });
-        const masked = text.replace(SECRET_VARIABLE, `"$1": "${MASK}"`);
-        visitor.object({ path: pathName(Buffer.from(id)), kind, ...textValue(text, masked) });
+        visitor.object({ path: pathName(Buffer.from(id)), kind, ...textValue(text) });
       }
       return {};
     },

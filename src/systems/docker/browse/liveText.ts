@@ -1,5 +1,4 @@
 import type { RunContext } from '../../../core/ports';
-import { maskSharePasswords } from '../../../core/util/redact';
 import { nameMapOf, portable, portableText } from '../objects/portable';
 import type { DockerConnections } from '../cluster/connections';
 import { addProjectFiles } from '../compose/files/addProjectFiles';
@@ -19,5 +18,5 @@ export async function readLiveText(
     : cluster;
   const definition = definitions.find((one) => one.id === id);
   if (definition === undefined) return undefined;
-  return maskSharePasswords(portableText(portable(definition, nameMapOf(definitions))));
+  return portableText(portable(definition, nameMapOf(definitions)));
 }

@@ -1,5 +1,4 @@
 import type { BackupTexts, TextForm } from '../../../core/ports';
-import { maskSharePasswords } from '../../../core/util/redact';
 import type { KeptHead, SwarmChecker } from '../archive/checker';
 import { nameMapOf, portable, portableText } from '../objects/portable';
 
@@ -9,14 +8,11 @@ export function archiveTexts({ manifest, head }: SwarmChecker): BackupTexts | un
   return {
     created: manifest.created,
     hasAll: head.isComplete,
-    text(id = '', as) {
-      const text = unmaskedText(head, id, as);
-      return text && maskSharePasswords(text);
-    },
+    text: (id = '', as) => textOf(head, id, as),
   };
 }
 
-function unmaskedText({ definitions, texts, stacks }: KeptHead, id: string, as: TextForm) {
+function textOf({ definitions, texts, stacks }: KeptHead, id: string, as: TextForm) {
   if (as === 'compose') return stacks.get(id);
   if (as === 'json') return texts.get(id)?.toString('utf8');
   const definition = definitions.find((one) => one.id === id);

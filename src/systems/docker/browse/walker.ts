@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { pathName } from '../../../core/contents/pathName';
 import { textValue } from '../../../core/contents/storedValue';
+import { maskBytes } from '../../../core/masking/mask';
 import type {
   CoverageRule,
   ObjectVisitor,
@@ -10,7 +11,7 @@ import type {
   GzipPiece,
   WalkAlong,
 } from '../../../core/ports';
-import { MASK, maskSharePasswords } from '../../../core/util/redact';
+import { MASK } from '../../../core/util/redact';
 import { serverRules } from '../../../databases/backup/serverTables';
 import { TarFileReporter } from '../../../archives/tar/fileWalker';
 import { decodeRawName } from '../../../archives/tar/tarHeaders';
@@ -38,10 +39,6 @@ import {
   type SwarmSummary,
 } from '../archive/layout';
 import { type NameMap, portable, portableText, readableText } from '../objects/portable';
-
-/** Matches `NAME=value` in a definition's JSON if the name suggests a secret. */
-const SECRET_VARIABLE =
-  /"([^"=\s]*(?:pass|secret|token|key|credential)[^"=\s]*)=(?:[^"\\]|\\.)+"/gi;
 
 export class WalkableSwarmChecker extends SwarmChecker {
   readonly walkAlong: WalkAlong = (visitor, step) => {
@@ -127,7 +124,7 @@ class SwarmWalker {
       const secret = head.secrets.get(definition.id);
       const data = secret ?? Buffer.from(textAt(definition.value, 'Spec', 'Data') ?? '', 'base64');
       const value = Buffer.concat([record.value, data]);
-      yield secret ? { path, value, masked: record.masked ?? record.value } : { ...record, value };
+      yield { path, value, masked: secret && maskBytes(record.value) };
     }
     if (manifest !== undefined) yield jsonRecord(MANIFEST_MEMBER, manifest);
     if (summary !== undefined) yield jsonRecord(SUMMARY_MEMBER, summary);
@@ -154,22 +151,17 @@ function definitionObject(definition: Definition, names: NameMap, secret?: Buffe
   if (data !== undefined) {
     const settings = Object.entries(omitKeys(form.body, 'Data', 'Name'));
     const attributes = Object.fromEntries(settings.map(([name, one]) => [name, oneLine(one)]));
-    return { ...named, value: Buffer.from(data), attributes };
+    return { ...named, ...textValue(data), isVerbatim: true, attributes };
   }
   const described = portableText(form);
   const text = `${secret === undefined ? described : withValue(described, textOrBase64(secret))}\n`;
   const shown = secret === undefined ? text : `${withValue(described, MASK)}\n`;
   const base = definition.kind === 'secret' ? Buffer.from(`${described}\n`) : undefined;
-  return { ...named, ...textValue(text, maskedJson(shown)), base };
-}
-
-function maskedJson(text: string): string {
-  return maskSharePasswords(text.replace(SECRET_VARIABLE, `"$1=${MASK}"`));
+  return { ...named, ...textValue(text, shown), base };
 }
 
 function jsonRecord(path: string, value: object): RawRecord {
-  const text = `${toJson(value)}\n`;
-  return { path, ...textValue(text, maskedJson(text)) };
+  return { path, value: Buffer.from(`${toJson(value)}\n`) };
 }
 
 function oneLine(value: Json): string {

@@ -9,7 +9,6 @@ import type { Environment } from '../../shared/http/settings';
 import { pathOf } from '../../kubernetes/objects/paths';
 import { rawRecordOf } from '../../kubernetes/objects/rawRecord';
 import { walkedObject } from '../../kubernetes/objects/walkedObject';
-import { SECRET_PATH } from '../../shared/secretNames';
 import type { DecodedObject } from '../../kubernetes/objects/objectFormat';
 
 /** The API servers keep changing these. */
@@ -61,7 +60,7 @@ function plainKey({ key, value, createRevision, modRevision, lease }: KeyValue):
     path,
     kind: BOOKKEEPING.test(path) ? generatedKind('key') : kind,
     value,
-    isSecret: SECRET_PATH.test(path) || isKubernetes || value.includes('PRIVATE KEY-----'),
+    isSecret: isKubernetes,
     facts: {
       CreateRevision: createRevision,
       ModRevision: modRevision,

@@ -22,11 +22,6 @@ import { asStarted, MARK } from '../objects/marks';
 
 const MAX_DIFFERENCES = 20;
 const MAX_VALUE_LENGTH = 60;
-/** Plans end up in logs, so even what only looks like a secret is not shown. */
-const SENSITIVE =
-  /passw|secret"?\s*[=:]|token|credential|(api|private|access|secret)[-_ ]?key|:\/\/[^\s/@]*@/i;
-const SENSITIVE_FIELD =
-  /last-applied|(passw\w*|secret|token|(api|private|access|secret)[-_]?key)("\])?$/i;
 
 /** What a restore would write. Finalizers belong to controllers, and stay as they are. */
 function comparableOf(ref: ObjectRef, object: KubernetesObject): JsonObject {
@@ -143,7 +138,7 @@ function* walk(path: string, values: (Json | undefined)[]): Generator<Difference
 
 function differenceText({ path, shown }: Difference, words: Words): string {
   const [now, then] = shown;
-  const isHidden = now === then || shown.includes(MASK) || SENSITIVE_FIELD.test(path);
+  const isHidden = now === then || shown.includes(MASK);
   if (
     isHidden ||
     typeof now !== 'string' ||
@@ -157,12 +152,7 @@ function differenceText({ path, shown }: Difference, words: Words): string {
   const last =
     Math.max(a.length, b.length) - commonStart(a.slice(at).reverse(), b.slice(at).reverse());
   const lines = last > at + 1 ? `lines ${at + 1} to ${last}, of which the first` : `line ${at + 1}`;
-  return valuesText(
-    `${path}, ${lines}`,
-    [a[at], b[at]],
-    (now + then).includes('PRIVATE KEY'),
-    words,
-  );
+  return valuesText(`${path}, ${lines}`, [a[at], b[at]], false, words);
 }
 
 function valuesText(
@@ -174,7 +164,7 @@ function valuesText(
   const [a = '', b = ''] = values.map((one) =>
     one === undefined ? 'not set' : stringifyExact(one),
   );
-  if (isHidden || a === b || SENSITIVE.test(a) || SENSITIVE.test(b)) {
+  if (isHidden || a === b || (a + b).includes(MASK)) {
     if (values[0] === undefined) return `${place} ${words.added}`;
     return `${place} ${values[1] === undefined ? words.removed : words.changed}`;
   }

@@ -1,6 +1,8 @@
-import { MASK, maskSharePasswords } from '../../../core/util/redact';
+// What only Nomad's records tell: the inputs of a job, and where they have ended up. The core finds all other secrets.
+import { maskText } from '../../../core/masking/mask';
+import { secrecyOf } from '../../../core/masking/names';
+import { MASK } from '../../../core/util/redact';
 import { isObject, objectAt, textAt, type Json, type JsonObject } from '../../shared/jsonValues';
-import { isSecretName, SECRET_NAME } from '../../shared/secretNames';
 import { tokensOf, valueOf, type Token } from './hclTokens';
 import { placedValues, type PlacedToken } from './hclValues';
 import { decodeFlag } from './variableFlags';
@@ -8,67 +10,22 @@ import { decodeFlag } from './variableFlags';
 /** @param field of the API. For a value inside a block such as `Config`, it is the name of that block. */
 export type MaskText = (text: string, field?: string) => string;
 
-/** Everything in these fields and blocks is masked. */
-const SECRET_PARTS = /^(env|environment|auth|headers?|payload|mount_?flags)$/i;
 /** Any value in these blocks of a source may end up in an environment. */
 const INPUT_BLOCKS = ['variable', 'variables', 'locals'];
-/** The label of these blocks is a name that says nothing about their values. */
-const NAMED_BLOCKS = ['job', 'group', 'task', 'port', 'volume'];
-const NOT_SECRET =
-  /^(TokenLocality|TokenNameFormat|MaxTokenTTL|SecretsMB|success_?before_?passing)$/i;
 /** Users choose the names in these blocks. */
-const FREE_BLOCKS = /^(Config|(Canary)?Meta|GetterOptions|Parameters|Policy|TaggedAddresses)$/;
+const FREE_BLOCKS = /^(Config|Env|(Canary)?Meta|GetterOptions|Parameters|Policy|TaggedAddresses)$/;
 /** These fields of a job contain a name or one of Nomad's own words. */
 const STRUCTURE =
   /^(Cluster|Datacenters|DelayFunction|DestPath|Driver|HealthCheck|Hook|HostNetwork|Kind|LTarget|(Left|Right)Delim|\w*(Label|Mode|Name|Signal)|Namespace|NodePool|OnUpdate|Operand|ParentID|Perms|Protocol|Provider|Region|RelativeDest|Type)$/;
 /** Values that Nomad adds to a job, as `field=value`. */
 const ADDED_BY_NOMAD = /^(Audience=nomadproject\.io|RTarget=(true|>= \d+\.\d+\.\d+))$/;
-/** Besides the names of secrets: other words, MySQL's `-p`, hashes of passwords, and `user:password` before an `@`. */
-const SECRET_HINT =
-  /auth(?!ors?\b)|bearer|crypt|identified by|pw\b|psk|hook|\s-p\S|:\$\w{1,8}\$|:[^\s:@]{1,256}@(?!sha256:)/i;
-/** These directives of nginx are in most of its files. */
-const FORWARDING = /\b(proxy|fastcgi|uwsgi|grpc)_pass /g;
-/** The password in `curl -u user:password` and in `user:password@tcp(host)`. */
-const LOGIN = /((?:^|\s)(?:-u|--user)[ =]?[^\s:]{1,256}:)\S+|(:)[^\s:]{1,256}(?=@(?:tcp|unix)\()/g;
 const WORD = /[\p{L}\p{N}]+/gu;
-const ASSIGNMENT = /(?<![\w.-])([\w.-]+)(\\?["']?[ \t]*[=:][ \t]*| +)/g;
 /** Nomad stores sources of up to 1 MB by default. */
 const MAX_SOURCE_LENGTH = 2 << 20;
 /** With more, the search for them would take too long, so every text is masked. */
 const MAX_VALUES = 2000;
 /** A shorter value is masked only as a word of its own. */
 const MIN_PART_LENGTH = 4;
-
-function isSecretPart(name: string): boolean {
-  return SECRET_PARTS.test(name) || (isSecretName(name) && !NOT_SECRET.test(name));
-}
-
-/** A template can have any syntax, so one hint at a secret masks all of it. */
-function suggestsSecret(template: string): boolean {
-  const text = template.replace(FORWARDING, '');
-  return SECRET_NAME.test(text) || SECRET_HINT.test(text) || text.search(LOGIN) >= 0;
-}
-
-/** Such as `--password`, whose value is the next argument. */
-function isSecretFlag(argument: Json | undefined): boolean {
-  return typeof argument === 'string' && /^-[\w.-]+$/.test(argument) && isSecretName(argument);
-}
-
-/** Masks private keys, passwords in addresses, and the rest of a line after `password=` or `--token`. */
-function maskPasswords(text: string): string {
-  if (text.includes('PRIVATE KEY-----')) return MASK;
-  const lines = text.split('\n').map((line) => {
-    for (const { 0: all, 1: name = '', 2: sign = '', index } of line.matchAll(ASSIGNMENT)) {
-      const isSecret =
-        sign.trim() === ''
-          ? isSecretFlag(name)
-          : isSecretName(name) || /^authorization$|(basic|digest)[._-]?auth/i.test(name);
-      if (isSecret) return line.slice(0, index + all.length) + MASK;
-    }
-    return line;
-  });
-  return maskSharePasswords(lines.join('\n').replace(LOGIN, `$1$2${MASK}`));
-}
 
 /** The values of `-var` and `-var-file`, and the defaults and locals that are named like a secret. */
 export function submittedValues(submission: JsonObject): string[] {
@@ -84,7 +41,7 @@ export function submittedValues(submission: JsonObject): string[] {
     // A list or a map is used item by item.
     ...flags.flatMap((value) => (/^\s*[[{]/.test(value) ? literals(value) : [])),
     ...literals(textAt(submission, 'Variables')),
-    ...literals(textAt(submission, 'Source'), (path) => isInput(path) && path.some(isSecretName)),
+    ...literals(textAt(submission, 'Source'), (path) => isInput(path) && path.some(secrecyOf)),
   ];
   // A heredoc changes the indentation of lines, and the command line stores line breaks as `\n`.
   return values
@@ -92,7 +49,7 @@ export function submittedValues(submission: JsonObject): string[] {
     .filter(Boolean);
 }
 
-/** Returns a function that masks these values, also in base64 and escaped for JSON, and all that looks like a password. */
+/** Returns a function that masks these values, also in base64 and escaped for JSON. */
 export function maskOfValues(values: readonly string[]): MaskText {
   if (values.length > MAX_VALUES) return () => MASK;
   const forms = new Set(
@@ -104,7 +61,7 @@ export function maskOfValues(values: readonly string[]): MaskText {
   );
   // The longest first, because one value may be a part of another.
   const sorted = [...forms].sort((a, b) => b.length - a.length);
-  return (text) => sorted.reduce(maskValue, maskPasswords(text));
+  return (text) => sorted.reduce(maskValue, text);
 }
 
 /** A plus matches a space, because Nomad turns one into the other: see variableFlags.ts. */
@@ -127,7 +84,7 @@ function maskValue(text: string, value: string): string {
  * or Nomad can change them, and `nomad job start` stores the first version's source and values with the newest job.
  */
 export function maskOfComputed(source: string, mask: MaskText): MaskText {
-  const tokens = tokensOf(source.slice(0, MAX_SOURCE_LENGTH));
+  const tokens = tokensOf(maskText(source.slice(0, MAX_SOURCE_LENGTH)));
   // What the source masks, such as a default, must not show in the job.
   const hidden = new Set(
     placedValues(tokens)
@@ -146,46 +103,28 @@ export function maskOfComputed(source: string, mask: MaskText): MaskText {
   };
 }
 
-/** Masks an object of the API. The names in an environment stay visible. */
-export function maskJson(
-  object: JsonObject,
-  mask: MaskText = maskPasswords,
-  isSecret = false,
-  block?: string,
-): JsonObject {
-  const masked = (value: Json, isHidden: boolean, field: string): Json => {
+/** Applies a mask to each value of a job. The names in an environment stay visible. */
+export function maskFields(object: JsonObject, mask: MaskText, block?: string): JsonObject {
+  const masked = (value: Json, field: string): Json => {
     const isFree = FREE_BLOCKS.test(field);
-    if (isObject(value)) return maskJson(value, mask, isHidden, isFree ? field : undefined);
-    if (Array.isArray(value))
-      return value.map((item, at) => masked(item, isHidden || isSecretFlag(value[at - 1]), field));
-    if (typeof value === 'boolean') return value;
-    if (isHidden) return MASK;
+    if (isObject(value)) return maskFields(value, mask, isFree ? field : undefined);
+    if (Array.isArray(value)) return value.map((item) => masked(item, field));
     if (typeof value === 'string') return mask(value, field);
-    return isFree && value !== null && mask(String(value), field) !== String(value) ? MASK : value;
+    const isFigure = isFree && value !== null && typeof value !== 'boolean';
+    return isFigure && mask(String(value), field) !== String(value) ? MASK : value;
   };
   return Object.fromEntries(
-    Object.entries(object).map(([name, value]) => {
-      const isSecretTemplate =
-        name === 'EmbeddedTmpl' &&
-        (object['Envvars'] === true || suggestsSecret(textAt(object, name) ?? ''));
-      return [
-        name,
-        masked(value, isSecret || isSecretTemplate || isSecretPart(name), block ?? name),
-      ];
-    }),
+    Object.entries(object).map(([name, value]) => [name, masked(value, block ?? name)]),
   );
 }
 
 /** Masks the same in a job's HCL or JSON, and keeps its layout. */
 export function maskSource(source: string, mask: MaskText): string {
   if (source.length > MAX_SOURCE_LENGTH) return MASK;
-  const tokens = tokensOf(source);
-  let previous: string | undefined;
+  const tokens = tokensOf(maskText(source));
   for (const placed of placedValues(tokens)) {
     const { token } = placed;
-    const isHidden = isSecretFlag(previous) || isSecretPlace(placed);
-    if (token.type !== 'comment') previous = valueOf(token);
-    token.text = isHidden ? hiddenText(token) : maskedText(token, mask);
+    token.text = isSecretPlace(placed) ? hiddenText(token) : maskedText(token, mask);
   }
   return tokens.map(({ text }) => text).join('');
 }
@@ -194,17 +133,8 @@ function isInput([block = '', , attribute]: string[]): boolean {
   return INPUT_BLOCKS.includes(block) && !(block === 'variable' && attribute === 'description');
 }
 
-function isSecretPlace({ token, path, flags }: PlacedToken): boolean {
-  if (path === undefined || isInput(path)) return true;
-  const isTemplate = /^(data|EmbeddedTmpl)$/i.test(path.at(-1) ?? '');
-  if (isTemplate && (flags.has('env') || flags.has('envvars') || suggestsSecret(valueOf(token))))
-    return true;
-  let isLabel = false;
-  return path.some((name) => {
-    const isSecret = !isLabel && isSecretPart(name);
-    isLabel = !isLabel && NAMED_BLOCKS.includes(name);
-    return isSecret;
-  });
+function isSecretPlace({ path }: PlacedToken): boolean {
+  return path === undefined || isInput(path);
 }
 
 function hiddenText({ type }: Token): string {

@@ -13,12 +13,13 @@ import {
   type Json,
   type JsonObject,
 } from '../../shared/jsonValues';
+import { maskJson } from '../../shared/maskJson';
 import type { RecordFields } from '../../shared/raft/msgpack';
 import type { Keyring } from '../snapshot/keyring';
 import { nameAt } from '../snapshot/records';
 import { RecordType } from '../snapshot/recordTypes';
 import { settingsOf, toApiJson } from './apiJson';
-import { maskJson, maskSource, type MaskText } from './masking';
+import { maskFields, maskSource, type MaskText } from './masking';
 import { objectPath } from './paths';
 
 export interface Layout {
@@ -98,7 +99,7 @@ export function recordObject({ kind, names, only }: Layout, record: RecordFields
   return {
     path: pathOf(kind, json, ...names),
     kind,
-    ...texts(toJson(shown), toJson(maskJson(shown))),
+    ...texts(toJson(shown)),
     original: Buffer.from(stringifyExact(json)),
     ...metadataOf(json, { Name: names.includes('Name') ? undefined : textAt(json, 'Name') }),
   };
@@ -111,8 +112,12 @@ export function jobObject(
   mask: MaskText,
 ): WalkedObject {
   const shown = settingsOf(omitKeys(job, ...JOB_STATE));
-  // The path shows these anyway.
-  const masked = { ...maskJson(shown, mask), ...pickKeys(shown, 'ID', 'Namespace') };
+  const masked = {
+    ...maskFields(maskJson(shown), mask),
+    ...(shown['Payload'] !== undefined && { Payload: MASK }),
+    // The path shows these anyway.
+    ...pickKeys(shown, 'ID', 'Namespace'),
+  };
   const Submission =
     submission && submission['Version'] === job['Version']
       ? pickKeys(submission, 'Format', 'Source', 'VariableFlags', 'Variables')
@@ -195,8 +200,9 @@ function pathOf(kind: string, json: JsonObject, ...fields: string[]): string {
 }
 
 /** The size must not give away the length of a secret. */
-function texts(text: string, masked: string) {
-  return { ...textValue(text, masked), size: Buffer.byteLength(masked) };
+function texts(text: string, shown?: string) {
+  const { value, masked } = textValue(text, shown);
+  return { value, masked, size: (masked ?? value).length };
 }
 
 function metadataOf(

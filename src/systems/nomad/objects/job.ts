@@ -1,3 +1,4 @@
+import { maskText } from '../../../core/masking/mask';
 import * as z from 'zod';
 import { hasCode } from '../../../core/errors';
 import { fixedPauses, retry } from '../../../core/util/retry';
@@ -120,7 +121,7 @@ export class Job implements NomadObject {
   }
 
   mask(text: string): string {
-    return maskOfValues(submittedValues(objectAt(this.stored, 'Submission')))(text);
+    return maskText(maskOfValues(submittedValues(objectAt(this.stored, 'Submission')))(text));
   }
 
   async delete(access: Access): Promise<boolean> {

@@ -56,6 +56,7 @@ function variableObject(variable: Variable): WalkedObject {
     path: variableId(variable),
     kind: 'variable',
     value: Buffer.from(value ?? NO_VALUE),
+    isVerbatim: !isSecret,
     isSecret: isSecret && value !== undefined,
     base: isSecret ? Buffer.from(NO_VALUE) : undefined,
     attributes: Object.fromEntries(

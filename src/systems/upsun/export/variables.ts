@@ -1,5 +1,6 @@
 import * as z from 'zod';
-import { isSecretName } from '../../shared/secretNames';
+import { maskText } from '../../../core/masking/mask';
+import { secrecyOf } from '../../../core/masking/names';
 import type { UpsunApi } from '../api/upsunApi';
 import { variableSettingsSchema, type Variable } from '../archive/layout';
 import { decodeVariable, type Container } from './containers';
@@ -18,8 +19,7 @@ export async function readVariables(
       .map(({ name, value, inherited, ...rest }): Variable => {
         const settings = variableSettingsSchema.parse(rest);
         const isSensitive = settings.is_sensitive === true;
-        const isSecret =
-          isSensitive || isSecretName(name) || /:\/\/[^\s/@:]*:[^\s/@]+@/.test(value ?? '');
+        const isSecret = isSensitive || mayBeSecret(name, value);
         return {
           level,
           name,
@@ -41,6 +41,11 @@ export async function readVariables(
   );
   for (const variable of effective.values()) variable.value ??= runtimeValue(variable, containers);
   return all;
+}
+
+/** If in doubt, it is one, because an export without encryption stores the other variables readably. */
+export function mayBeSecret(name: string, value = ''): boolean {
+  return secrecyOf(name) !== undefined || maskText(value) !== value;
 }
 
 function runtimeValue(

@@ -11,7 +11,7 @@ function outcomeOf(content: string, text: string, secrets = false) {
   const outcomes = [1, 2, 7, 31, 101, bytes.length].map((size) => {
     const search = new FileSearch(Buffer.from(text), secrets);
     for (let at = 0; at < bytes.length; at += size) search.push(bytes.subarray(at, at + size));
-    return search.outcome;
+    return search.finish();
   });
   assert.equal(new Set(outcomes).size, 1, outcomes.join());
   return outcomes[0];
@@ -59,14 +59,21 @@ describe('Searching a streamed file', () => {
     assert.equal(outcomeOf('-----BEGIN PRIVATE KEY-----\nMC4C', 'MC4C'), 'masked');
   });
 
+  it('does not find a password, also far into a file', () => {
+    assert.equal(outcomeOf('MODE=fast\nDB_PASSWORD=hunter2\n', 'hunter2'), 'masked');
+    const search = new FileSearch(Buffer.from('hunter2'), false);
+    search.push(Buffer.from(`${'line\n'.repeat(500_000)}DB_PASSWORD=hunter2\n`));
+    assert.equal(search.finish(), 'masked');
+  });
+
   it('skips a binary file, even if the text comes before its first zero byte', () => {
     assert.equal(outcomeOf(`text${' '.repeat(7995)}\0`, 'text'), 'binary');
     assert.equal(outcomeOf(`${' '.repeat(8000)}\0text`, 'text'), 'match');
   });
 
   it('skips large and sparse files without reading them', () => {
-    assert.equal(skipReasonOf({ size: MAX_FILE_BYTES + 1 }), 'large');
-    assert.equal(skipReasonOf({ size: 1, isSparse: true }), 'binary');
-    assert.equal(skipReasonOf({ size: MAX_FILE_BYTES }), undefined);
+    assert.equal(skipReasonOf({ path: 'a', size: MAX_FILE_BYTES + 1 }, false), 'large');
+    assert.equal(skipReasonOf({ path: 'a', size: 1, isSparse: true }, false), 'binary');
+    assert.equal(skipReasonOf({ path: 'a', size: MAX_FILE_BYTES }, false), undefined);
   });
 });

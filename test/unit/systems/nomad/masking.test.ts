@@ -1,30 +1,33 @@
 import assert from 'node:assert/strict';
 import {
-  maskJson,
+  maskFields,
   maskOfComputed,
   maskOfValues,
   maskSource,
   submittedValues,
 } from '../../../../src/systems/nomad/contents/masking';
+import { maskJson } from '../../../../src/systems/shared/maskJson';
 import { withDecodedFlags } from '../../../../src/systems/nomad/contents/variableFlags';
 
 describe('Masking a Nomad job', () => {
   for (const source of [
-    'env = { "A" = "hush", B: "hush" }',
-    'env\n{ A = "hush" B = 4711 }',
-    'env { A = "${f("}", "hush")}hush" }',
-    'env { A = "$${hush" }',
-    'env {\r\n A = <<E\r\n}\r\nhush\r\nE\r\n B = "hush" }',
-    'env { # } hush\n A = var.a == "b" ? "hush" : "hush" }',
-    'env = merge(var.a, {\n A = "hush" })',
-    'env = { for k in ["hush"] :\n k => "hush" }',
-    'dynamic "env" { content { A = "hush" } }',
-    'template {\n env = true\n data = trim("A=hush") }',
+    'locals = { "A" = "hush", B: "hush" }',
+    'locals\n{ A = "hush" B = 4711 }',
+    'locals { A = "${f("}", "hush")}hush" }',
+    'locals { A = "$${hush" }',
+    'locals {\r\n A = <<E\r\n}\r\nhush\r\nE\r\n B = "hush" }',
+    'locals { # } hush\n A = var.a == "b" ? "hush" : "hush" }',
+    'locals = merge(var.a, {\n A = "hush" })',
+    'locals = { for k in ["hush"] :\n k => "hush" }',
+    'env { DB_PASSWORD = "hush" API_KEY = 4711 }',
+    'env {\r\n TOKEN = <<E\r\n}\r\nhush\r\nE\r\n }',
+    'env { TOKEN = base64decode("hush") }',
+    'template {\n env = true\n data = trim("TOKEN=hush") }',
     'template { data = <<E\nport: 1\ndb_password: hush hush\nE\n}',
     'config { user = "a" password = "hush" }',
     'args = ["-c", "run --token hush"]',
     '# vault_token = "hush"',
-    '{"Job": {"Env":\n{"A": "${hush", "B": "hush"}, "Templates": [{"EmbeddedTmpl": "A=hush", "Envvars": true}]}}',
+    '{"Job": {"Env":\n{"TOKEN": "hush"}, "Templates": [{"EmbeddedTmpl": "TOKEN=hush", "Envvars": true}]}}',
   ]) {
     it(`hides the secrets in ${JSON.stringify(source)}`, () => {
       const masked = maskSource(`${source}\nimage = "web"`, maskOfValues([]));
@@ -48,8 +51,8 @@ describe('Masking a Nomad job', () => {
     'bob:$apr1$hush',
     'webhook: https://example.com/hush',
   ]) {
-    it(`hides a template with ${JSON.stringify(text)}`, () => {
-      assert.deepEqual(maskJson({ EmbeddedTmpl: text }), { EmbeddedTmpl: '********' });
+    it(`hides the secret in a template with ${JSON.stringify(text)}`, () => {
+      assert.doesNotMatch(JSON.stringify(maskJson({ EmbeddedTmpl: text })), /hush/);
       const source = `template { data = <<E\n${text}\nE\n}`;
       assert.doesNotMatch(maskSource(source, maskOfValues([])), /hush/);
     });
@@ -66,7 +69,7 @@ describe('Masking a Nomad job', () => {
     const source = 'variable "a" { default = "hush" }\nlocals { b = "psst" }\nargs = ["go"]';
     const added = { RTarget: '>= 1.8.0', Audience: ['nomadproject.io'] };
     const mask = maskOfComputed(source, maskOfValues(['1']));
-    assert.deepEqual(maskJson({ args: ['go', 'hush', 'psst'], ...added }, mask), {
+    assert.deepEqual(maskFields({ args: ['go', 'hush', 'psst'], ...added }, mask), {
       args: ['go', '********', '********'],
       ...added,
     });
@@ -74,8 +77,8 @@ describe('Masking a Nomad job', () => {
 
   it('hides the rest of a source that is cut off or nested too deeply', () => {
     for (const source of [
-      'env { A = "hush',
-      'env { A = <<E\nhush',
+      'locals { A = "hush',
+      'locals { A = <<E\nhush',
       `${'a {'.repeat(99)} b = "hush"`,
     ]) {
       assert.doesNotMatch(maskSource(source, maskOfValues([])), /hush/);
@@ -99,7 +102,7 @@ describe('Masking a Nomad job', () => {
       Variables: 'b = { c = "hu\\"sh" }\nd = <<-E\n  first\n  second\n  E\n',
     });
     const args = ['only on', 'xhu"shx', 'first\nsecond', btoa('hu"sh')];
-    assert.deepEqual(maskJson({ args }, maskOfValues(values)), {
+    assert.deepEqual(maskFields({ args }, maskOfValues(values)), {
       args: ['only ********', 'x********x', '********\n********', '********'],
     });
   });

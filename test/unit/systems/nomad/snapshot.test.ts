@@ -45,7 +45,8 @@ describe('A Nomad snapshot', () => {
         kinds.add(kind);
         assert.doesNotMatch(
           JSON.stringify(facts) + (await textOf(contents, path)),
-          /hush|"SecretID": "\w/,
+          // HEAT, FLOUR and YEAST are ordinary variables.
+          /hush(?!-env|-local|-template)|"SecretID": "\w/,
         );
       }
       assert.equal(

@@ -35,7 +35,7 @@ describe('The differences of a Kubernetes object', () => {
     assert.deepEqual(between('ConfigMap', dataOf('new'), dataOf('old')), [
       'data.DB_PASSWORD differs',
       'data.ini differs',
-      'data.yaml, line 2 differs',
+      'data.yaml differs',
     ]);
   });
 });
