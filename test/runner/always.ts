@@ -45,6 +45,18 @@ const BYSTANDERS = {
   upsun: ['upsun/bystanders'],
 } satisfies Record<keyof typeof CLUSTER_TYPES, string[]>;
 
+/** With the shortest configuration, nothing is lost and no secret is readable. */
+const SAFE_DEFAULTS = [
+  'consul/defaults',
+  'swarm/defaults',
+  'cli/copies/encryptedCopies',
+  'agent/alertsArrive',
+  'consul/loginMethods',
+  'consul/locks',
+  'compose/acls',
+  'cli/pipedObjects',
+];
+
 const SERVER_FILES = [
   'databases/postgresFiles',
   'databases/backupCounts',
@@ -137,6 +149,7 @@ export const ALWAYS = [
   ...Object.values(CLUSTER_TYPES).flat(),
   ...Object.values(DATABASES).flat(),
   ...Object.values(BYSTANDERS).flat(),
+  ...SAFE_DEFAULTS,
   ...SERVER_FILES,
   ...RECOVERY_FROM_A_BUCKET,
   ...MOCKS_AGAINST_VENDORS,
