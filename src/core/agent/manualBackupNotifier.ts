@@ -1,5 +1,5 @@
 import type { PolicyBackup } from '../backups/policyBackup';
-import type { Failure } from './clusterNotifier';
+import type { ErrorInfo } from '../errors';
 import type { OpenProblems } from './openProblems';
 
 /** The key of the problem. It fails no run of the agent. */
@@ -12,7 +12,7 @@ export class ManualBackupNotifier {
     private readonly problems: OpenProblems,
   ) {}
 
-  failed(error: Failure): void {
+  failed(error: Pick<ErrorInfo, 'code' | 'message' | 'next'>): void {
     // The recipients know already that backups fail.
     if (this.problems.get('backup') ?? this.problems.get('blocked')) return;
     const text = `A manual backup of "${this.name}" failed: ${error.message}`;
