@@ -46,6 +46,7 @@ import { FolderWriter, withReplacement } from './writer';
 import { withFileTimeout } from '../host/fs/smallFile';
 import { thisMachine } from '../host/environment/thisMachine';
 import { markPlainCopies } from './copies/plainCopiesMark';
+import { hideFromGit } from './gitIgnore';
 
 /** Backup folders are opened often and briefly, so the logged warnings are shared. */
 const loggedWarnings = new Set<string>();
@@ -328,6 +329,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       if (previousId !== undefined) await knownIds.forget(manifest.cluster, [previousId]);
       const file = await importUnmanagedFile(root, resolve(path), manifest, step, previousId);
       await knownIds.add(file);
+      await hideFromGit(root, manifest.cluster);
       return file;
     },
     cleanUp: async (only) => {

@@ -7,6 +7,7 @@ import { addRename, readRenames } from './clusterRecords';
 import { backupFolderError } from '../host/fs/errors';
 import { makeFolder, syncFolder } from '../host/fs/files';
 import { rename, rm } from '../host/fs/retryingFs';
+import { hideFromGit } from './gitIgnore';
 import { KNOWN_IDS_FOLDER } from './names';
 import { lstatIfExists, readFolder } from './scan';
 
@@ -46,6 +47,7 @@ export async function renameCluster(
         return 'taken';
       if (!hasBegun) await addRename(root, renamed);
       for (const parent of [ids, root]) await moveEntries(join(parent, from), join(parent, to));
+      await hideFromGit(root, to);
     }
   } catch (error) {
     throw backupFolderError(error, 'Renaming the cluster', join(root, from), 'write');

@@ -108,7 +108,13 @@ describe('the import of files that were copied into a backup folder', () => {
     );
     assert.equal(backup.path, join(folder, 'new', 'root.snap'));
     assert.deepEqual(await readFile(backup.path), content);
-    assert.deepEqual((await readdir(folder)).sort(), ['.ids', '.vault.json', 'new', 'prod']);
+    assert.deepEqual((await readdir(folder)).sort(), [
+      '.gitignore',
+      '.ids',
+      '.vault.json',
+      'new',
+      'prod',
+    ]);
     assert.deepEqual(await backupFolder.list('new'), [backup]);
   });
 
