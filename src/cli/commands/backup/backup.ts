@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import { needsBackupPlan, canChooseServer } from '../../../core/backups/backupQuestions';
+import type { ClusterConfig } from '../../../core/config/parse';
 import { defined } from '../../../core/util/defined';
 import { toErrorInfo } from '../../../core/errors';
 import type { BackupScope, ItemSelector, BackupChoices } from '../../../core/model/model';
@@ -29,6 +30,8 @@ import { backedUpTitle, newHostedSheet } from '../../../sheets/result';
 import { copyAndPruneAfter, notePruneAfterBackup } from '../../pruneAfterBackup';
 import { backupDocument } from '../../lookup/backupOutput';
 import { actionCommand } from '../../terminal/programCall';
+import { withBackupAlerts } from '../../../flows/backup/backupAlerts';
+import { alertSender } from './alertSender';
 
 interface Options {
   label?: string;
@@ -165,9 +168,20 @@ export async function backUpCluster(
   options: Options,
   onDocument: (document: object) => void = (document) => cli.out.document(document),
 ): Promise<NewBackup | undefined> {
+  const config = requireCluster(await cli.configuration(), name);
+  const run = () => planAndRunBackup(cli, config, options, onDocument);
+  return options.dryRun ? run() : withBackupAlerts(config, alertSender(cli), run, () => true);
+}
+
+async function planAndRunBackup(
+  cli: Cli,
+  config: ClusterConfig,
+  options: Options,
+  onDocument: (document: object) => void,
+): Promise<NewBackup | undefined> {
   const { label, on, answer, newBackupFolder, newCluster, newPassphrase, dryRun, yes } = options;
   const { context } = cli;
-  const config = requireCluster(await cli.configuration(), name);
+  const { name } = config;
   const system = await requireSystem(cli, config);
   const mode = options.mode ?? impliedMode(system, config.policy?.mode);
   // Validates the options before prompting for a secret.
