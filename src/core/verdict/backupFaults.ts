@@ -42,6 +42,7 @@ const EFFECTS: Readonly<Partial<Record<Code, Effect>>> = {
   notOpened: 'risk',
   notRunning: 'risk',
   plainCopies: 'risk',
+  plainOnPlatform: 'risk',
   rehearsalFailed: 'risk',
   selectionWider: 'risk',
   settingsOff: 'risk',

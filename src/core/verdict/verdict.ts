@@ -23,6 +23,7 @@ import {
   isListed,
   isOnlyOnPlatform,
   noneScheduledReason,
+  plainOnPlatformReason,
   platformOverdueReason,
 } from './platformReasons';
 import type { StorageKind } from '../time/interval';
@@ -86,6 +87,7 @@ export interface VerdictReason extends Fixable {
     | 'dataUnread'
     | 'copyDamaged'
     | 'plainCopies'
+    | 'plainOnPlatform'
     | 'undelivered'
     | 'notCopied';
   /** The backup whose file is damaged, missing or not verified, or whose copy is gone. */
@@ -111,7 +113,7 @@ export interface JudgedCluster {
   storage?: StorageKind | undefined;
   selection?: Selection | undefined;
   off?: OffSetting[] | undefined;
-  /** Only set if the cluster has locations, and not for `none`. */
+  /** Not set for `none`. Only a cluster with locations is `undecided`. */
   encryption?: 'on' | 'undecided' | undefined;
   /** See `Observations.existing`, from which `verdictOf` takes it. */
   existing?: string[] | undefined;
@@ -196,6 +198,7 @@ export function verdictOf<B extends PolicyBackup>(
     // A notification shows the first step, and copying in a terminal does not help a schedule that can't.
     ...failedTests.filter(({ cause }) => cause.reason === 'notCopied'),
     ...copyReasons(list, cluster, now),
+    cluster.encryption === 'on' && plainOnPlatformReason(list, backUp),
     ...undeliveredReasons(list, cluster.name),
     ...failedTests.filter(({ cause }) => cause.reason !== 'notCopied'),
     settingsOffReason(cluster.off),

@@ -84,8 +84,8 @@ type EncryptedCluster = Pick<ClusterConfig, 'encryption' | 'isEncryptionUndecide
 
 /** See `JudgedCluster.encryption`. */
 export function judgedEncryption(cluster: EncryptedCluster): JudgedCluster['encryption'] {
-  if (cluster.policy?.copies === undefined) return undefined;
   if (cluster.encryption !== 'none') return 'on';
+  if (cluster.policy?.copies === undefined) return undefined;
   return cluster.isEncryptionUndecided && 'undecided';
 }
 

@@ -27,6 +27,7 @@ const VERDICT_REASONS: Record<Exclude<VerdictReason['code'], ProtectionCode>, st
   dataUnread: 'The data of incremental backups was not verified in time, or since files were lost',
   copyDamaged: 'A copy is damaged, and was not made again',
   plainCopies: 'The cluster is encrypted, but a location still has unencrypted copies',
+  plainOnPlatform: 'The cluster is encrypted, but its platform still has an unencrypted file',
   notCopied:
     'A location has waited more than 6 hours for a copy, or gets none until encryption is decided',
   undelivered: 'A notification could not be delivered, and is waiting',
