@@ -5,6 +5,8 @@ import { locationsOf, locationText } from '../../../core/copies/copyAddress';
 import type { SystemDefinition } from '../../../core/ports';
 import { canAcknowledge, type Protection } from '../../../core/protection/protection';
 import { acknowledgeAdvice } from '../../../core/protection/reasons';
+import { schedulesToKeep } from '../../../core/retention/keepExisting';
+import { NIGHTLY } from '../../../runtime/setup/nightlySchedule';
 import { applicableEntries, type Cell, type Notice } from '../../../core/model/sheet';
 import { defined } from '../../../core/util/defined';
 import { VERDICT_TITLES, verdictHeadline } from '../../../core/verdict/verdictReport';
@@ -253,6 +255,18 @@ async function warnOfMissingRestic(cli: Cli, all: readonly Status[]): Promise<vo
   }
 }
 
+/** Returns nightly schedules that also keep what earlier schedules of these clusters have made. */
+function schedulesField(clusters: readonly Status[]): string {
+  const keeping = clusters.reduce((schedules, { config, list }) => {
+    const widened = schedulesToKeep(schedules, list.backups, new Date(), config.policy?.timeZone);
+    return widened.length > 0 ? widened : schedules;
+  }, NIGHTLY.schedules);
+  const rows = keeping.map(
+    ({ interval, count }) => `{ "interval": "${interval}", "count": ${count} }`,
+  );
+  return `"schedules": [${rows.join(', ')}]`;
+}
+
 /** Only hints: backups by hand on one machine can be intended. Problems come first. */
 function noteMissingSetup({ out, terminal }: Cli, all: readonly Status[], file: string): void {
   const fine = all.filter(({ verdict }) => verdict.state === 'restorable');
@@ -267,7 +281,7 @@ function noteMissingSetup({ out, terminal }: Cli, all: readonly Status[], file: 
   const lackText = (lack: SetupLack, names: readonly string[]) =>
     `no ${lack} for ${truncatedListText(names, 3)}`;
   const [unscheduled, uncopied] = [lacking('schedule'), lacking('copy')];
-  const schedules = '"schedules": [{ "interval": "1d", "count": 14 }]';
+  const schedules = schedulesField(fine.filter(({ config }) => unscheduled.includes(config.name)));
   // A second "policy" would make the entry invalid.
   const hasPolicy = fine.some(
     ({ config: { name, policy = {} } }) =>
