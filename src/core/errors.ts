@@ -347,10 +347,15 @@ export function toErrorInfo(error: unknown): ErrorInfo {
       }),
     };
   }
-  return {
-    ...toErrorInfo(coreErrors.unexpected({ message: `Unexpected error: ${messageOf(error)}.` })),
-    detail: causeChainText(error),
-  };
+  const isFull =
+    error instanceof Error && 'code' in error && ['ENOSPC', 'EDQUOT'].includes(String(error.code));
+  const texts = isFull
+    ? {
+        message: `A disk is full: ${messageOf(error)}.`,
+        next: 'Free space in your home folder and in the backup folder, and try again.',
+      }
+    : { message: `Unexpected error: ${messageOf(error)}.` };
+  return { ...toErrorInfo(coreErrors.unexpected(texts)), detail: causeChainText(error) };
 }
 
 /** Reverses `toErrorInfo`, in the receiving process. */
