@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import type { ClusterConfig } from '../core/config/parse';
 import { locationsOf, locationText } from '../core/copies/copyAddress';
 import { defectTexts } from '../core/operations/copy/copyText';
+import { isGoneForGood } from '../core/operations/copy/lostCopies';
 import { type ClusterBackupError, coreErrors } from '../core/errors';
 import type { CopyReport } from '../core/operations/copy/copyTypes';
 import { isByCommandLine } from '../host/state/activityOwnerLabel';
@@ -63,11 +64,12 @@ async function printCopyResult(
   }
   const { copied, error } = report;
   for (const text of defectTexts(report)) out.alert(text);
+  const isDone = error === undefined && !report.defects?.some(isGoneForGood);
+  if (!isDone && !isSafety) cli.outcome.exit ||= EXIT.incomplete;
   if (error === undefined) {
     out.note(`${backup} was copied to ${location}.`);
     return;
   }
-  if (!isSafety) cli.outcome.exit ||= EXIT.incomplete;
   if (error.code === 'core.encryptionUndecided') {
     out.alert(`${error.message} ${out.nextStep(error)}`);
     return;

@@ -5,7 +5,7 @@ import { noCopiesReason } from '../../../core/backups/hostedPolicy';
 import { locationRemarks } from '../../../core/operations/copy/copyText';
 import type { CopyReport } from '../../../core/operations/copy/copyTypes';
 import { counted, listText } from '../../../text/figures';
-import { cliErrors } from '../../cliErrors';
+import { cliErrors, EXIT } from '../../cliErrors';
 import { requireCluster, assertAllClustersValid } from '../../configuration';
 import { copyBusyText, copyToLocations } from '../../copyToLocations';
 import type { Cli, WithCli } from '../../cli';
@@ -72,7 +72,13 @@ export async function copy(cli: Cli, name: string | undefined, to?: string): Pro
       message: `Copying was not completed: ${listText(failed)}.`,
     });
   }
+  if (reports.flat().some(hasProblemLeft)) cli.outcome.exit ||= EXIT.incomplete;
   if (name === undefined) assertAllClustersValid(cli.out, configuration);
+}
+
+/** A copy is lost or damaged and was not made again, or one with an old encryption is left. */
+function hasProblemLeft({ defects = [], notReplaced }: CopyReport): boolean {
+  return notReplaced !== undefined || defects.some(({ repaired }) => !repaired);
 }
 
 /** Removes the details of errors, which are only for the log. */

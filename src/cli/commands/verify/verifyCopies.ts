@@ -11,7 +11,7 @@ import { defined } from '../../../core/util/defined';
 import { copyResultSheet } from '../../../sheets/result';
 import { counted } from '../../../text/figures';
 import type { Cli } from '../../cli';
-import { cliErrors } from '../../cliErrors';
+import { cliErrors, EXIT } from '../../cliErrors';
 import { selectClustersWithPolicy } from '../../lookup/clustersWithPolicy';
 
 type Which = 'due' | 'all';
@@ -34,6 +34,12 @@ export async function verifyAllCopies(cli: Cli, name: string | undefined, all: b
   cli.out.document({ copies });
   const failure = failureOfCopies(copies, 'all');
   if (failure !== undefined) throw fromErrorInfo(failure);
+  for (const { name: cluster, backupFolder } of clusters) {
+    if (!copies.some((at) => at.cluster === cluster && at.results.length === 0)) continue;
+    // A cluster whose platform stores all backups has nothing to copy.
+    const folder = await cli.services.openFolderOrCopies(backupFolder, cli.context.log);
+    if ((await folder.list(cluster)).length > 0) cli.outcome.exit ||= EXIT.incomplete;
+  }
 }
 
 /** Verifies the copies of clusters, at all locations of a cluster in parallel, and prints each result. */

@@ -162,7 +162,7 @@ describe('The encryption of copies', function () {
     const older = await backUp();
     await configure({ ...ENCRYPTED, copies });
     await backUp();
-    await run(0, 'manage', 'copy');
+    await run(4, 'manage', 'copy');
     assert.equal((await inBucket()).files.length, 3);
     assert.match(await run(4, 'status'), /still has unencrypted copies/);
     assert.match(await run(0, 'show', older.manifest.id), /locked\s+until/);
@@ -197,6 +197,7 @@ describe('The encryption of copies', function () {
       assert.match(await run(3, 'manage', 'copy'), refusal);
       assert.match(await run(3, 'manage', 'copy', '--to', bucket), refusal);
       assert.match(await run(4, 'status'), refusal);
+      assert.match(await run(4, 'verify', 'prod', '--copies'), /There are no copies/);
       assert.notEqual((await at.run(['agent', '--once'])).code, 0);
       assert.match(JSON.stringify(await receiver.event('/told', 'copyFailed')), /encryption/);
       assert.equal(await s3.mc('ls', '--recursive', `minio/${s3.bucket}/undecided`), '');

@@ -15,7 +15,12 @@ describe('the agent, copying backups', () => {
   const error = (code: string) => ({ code, category: 'refused', message: code, next: '' });
   const copying = (codes: string[]) => {
     const reports = codes.map((code) => ({ to: '/mnt', ...(code && { error: error(code) }) }));
-    const config = { name: 'prod', backupFolder: '/vault', policy: { copies: [{ to: '/mnt' }] } };
+    const config = {
+      name: 'prod',
+      backupFolder: '/vault',
+      encryption: 'none',
+      policy: { copies: [{ to: '/mnt' }] },
+    };
     const work = createAgentWork({
       configuration: { find: () => config },
       operations: { copyBackups: () => Promise.resolve(reports) },
@@ -35,7 +40,7 @@ describe('the agent, copying backups', () => {
       await mkdir(to);
       const cluster = { key: 'prod', name: 'prod', policy: { manualCount: 1, copies: [{ to }] } };
       const work = createAgentWork({
-        configuration: { find: () => ({ ...cluster, backupFolder }) },
+        configuration: { find: () => ({ ...cluster, backupFolder, encryption: 'none' }) },
         operations: createOperations({ activities: state, state, by: 'a test', env: {} }),
         clock,
         log: memoryLog(),
