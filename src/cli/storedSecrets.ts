@@ -1,14 +1,17 @@
 import { unwatchFile, watchFile } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import { previousValuesVariable } from '../core/config/secrets';
 import { toErrorInfo } from '../core/errors';
-import { findInstalledAgent } from '../host/environment/installedAgent';
 import {
   hasPreviousValues,
   joinPreviousValues,
   readSecretStore,
+  type SecretStore,
 } from '../host/environment/secretStore';
 import { storedSecretsFile } from '../host/environment/userFolders';
+import { readEnvironmentSecret } from '../runtime/secrets/environmentSecret';
 import { loadedVariables } from '../runtime/secrets/loadedVariables';
+import { replacementOf, servesConfiguration } from '../runtime/secrets/replacedPassphrase';
 import type { Cli } from './cli';
 
 /** They say where the programs and the store itself are. */
@@ -22,11 +25,13 @@ const secretOf = (name: string) => (AWS_LOGIN.test(name) ? 'AWS' : name.replace(
 
 /**
  * Adds the secrets that are stored for this configuration to the environment, where the AWS library, restic and
- * rclone find them too. A secret that the environment has stays, and the proxy follows the shell.
+ * rclone find them too. A secret that the environment has stays, unless it is a replaced passphrase. The proxy follows
+ * the shell.
  */
 export async function loadStoredSecrets(cli: Cli): Promise<void> {
   const { env } = cli.terminal;
-  const { variables = [], files = [] } = (await readForConfiguration(cli)) ?? {};
+  const { variables = [], files = [], store } = (await readForConfiguration(cli)) ?? {};
+  dropVariables(cli, await replacedPassphrases(cli, store));
   const given = new Set(
     Object.keys(env)
       .filter((name) => env[name])
@@ -47,6 +52,25 @@ export async function loadStoredSecrets(cli: Cli): Promise<void> {
   for (const [name] of lacking) loadedVariables.add(name);
 }
 
+/** Returns the variables of the environment whose passphrases the store lists as previous ones. */
+async function replacedPassphrases({ terminal: { env } }: Cli, store: SecretStore | undefined) {
+  const replaced: string[] = [];
+  if (store === undefined) return replaced;
+  for (const name of Object.keys(store.variables).filter(hasPreviousValues)) {
+    const variable = name.slice(0, -previousValuesVariable('').length);
+    const replacement = await readEnvironmentSecret(env, variable)
+      .then((value) => replacementOf(store, variable, value))
+      // The command that needs the secret reports why it can't be read.
+      .catch(() => undefined);
+    if (replacement !== undefined) replaced.push(variable, `${variable}_FILE`);
+  }
+  return replaced;
+}
+
+function dropVariables({ terminal: { env } }: Cli, names: readonly string[]): void {
+  for (const name of names) Reflect.deleteProperty(env, name);
+}
+
 /**
  * Runs the agent with the stored secrets, and follows their changes. They take precedence, because the environment
  * of a scheduler may be years old. Hooks get those that the configuration does not use.
@@ -57,7 +81,8 @@ export async function followStoredSecrets(cli: Cli, run: () => Promise<void>): P
   const isCredential = (name: string) =>
     credentials !== undefined && env[`${name}_FILE`]?.startsWith(credentials);
   const load = async () => {
-    const { variables = [] } = (await readForConfiguration(cli)) ?? {};
+    const { variables = [], store } = (await readForConfiguration(cli)) ?? {};
+    dropVariables(cli, await replacedPassphrases(cli, store));
     const used = variables.filter(([name]) => !isCredential(name));
     setVariables(cli, used);
     for (const [name] of used) if (hasPreviousValues(name)) loadedVariables.add(name);
@@ -88,12 +113,13 @@ async function readForConfiguration(cli: Cli) {
     const { store, files } = await readSecretStore(userConfigFile);
     if (files.length === 0) return undefined;
     const config = await cli.configurationFile();
-    const isUsed =
-      store.configurations.includes(config) ||
-      (await findInstalledAgent(config, { userConfigFile, env: cli.terminal.env })) !== undefined;
+    const isUsed = await servesConfiguration(store, config, {
+      userConfigFile,
+      env: cli.terminal.env,
+    });
     const all = Object.entries(store.variables);
     const variables = all.filter(([name]) => !FOLDER_VARIABLE.test(name));
-    return isUsed ? { variables, files } : undefined;
+    return isUsed ? { variables, files, store } : undefined;
   } catch (error) {
     const { message, next } = toErrorInfo(error);
     cli.out.warn(`The stored secrets are not used. ${message} ${next}`);

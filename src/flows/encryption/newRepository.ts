@@ -1,8 +1,4 @@
-import {
-  EXPOSED_TEXT,
-  NEW_REPOSITORY_TEXT,
-  newRepositoryAdvice,
-} from '../../core/incremental/advice';
+import { EXPOSED_TEXT, NEW_REPOSITORY_TEXT } from '../../core/incremental/advice';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { Connection } from '../../servers/workers/caller';
 import type { Dialog } from '../dialog';
@@ -10,13 +6,13 @@ import type { Dialog } from '../dialog';
 export interface RepositoryCaller {
   dialog: Dialog;
   machine: Connection;
-  /** With --yes, a terminal is only warned, like a script. */
+  /** With --yes, a terminal is not asked, like a script. */
   takesDefaults?: boolean | undefined;
 }
 
 /**
- * Offers a new repository for later incremental backups, if a previous passphrase opens the present one. A script is
- * warned.
+ * Starts a new repository for later incremental backups if a previous passphrase opens the present one, unless the user
+ * declines.
  */
 export async function offerNewRepository(
   caller: RepositoryCaller,
@@ -25,20 +21,19 @@ export async function offerNewRepository(
   const { dialog, machine, takesDefaults } = caller;
   if (!(await machine.call('hasExposedRepository', { cluster }))) return;
   const { name } = cluster.connected;
-  if (!dialog.canAsk || takesDefaults) {
-    dialog.note(`${EXPOSED_TEXT} ${newRepositoryAdvice(name)} ${NEW_REPOSITORY_TEXT}`, 'warning');
-    return;
-  }
-  const isWanted = await dialog.confirm({
-    id: 'newRepository',
-    prompt: `Start a new repository for ${name}?`,
-    inline: `${NEW_REPOSITORY_TEXT} Start a new repository now?`,
-    mustRead: [EXPOSED_TEXT],
-    more: [NEW_REPOSITORY_TEXT],
-    accept: 'Start New',
-    decline: 'Not Now',
-    proposed: 'no',
-  });
+  const isWanted =
+    !dialog.canAsk ||
+    takesDefaults === true ||
+    (await dialog.confirm({
+      id: 'newRepository',
+      prompt: `Start a new repository for ${name}?`,
+      inline: `${NEW_REPOSITORY_TEXT} Start a new repository now?`,
+      mustRead: [EXPOSED_TEXT],
+      more: [NEW_REPOSITORY_TEXT],
+      accept: 'Start New',
+      decline: 'Not Now',
+      proposed: 'yes',
+    }));
   if (isWanted) await startNewRepository(caller, { name, backupFolder: cluster.backupFolder });
 }
 

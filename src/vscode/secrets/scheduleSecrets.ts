@@ -1,11 +1,25 @@
 import { type SecretNeed, secretVariable } from '../../core/config/secrets';
-import { findInstalledAgent, type InstalledAgent } from '../../host/environment/installedAgent';
+import type { InstalledAgent } from '../../host/environment/installedAgent';
+import { readSecretStore } from '../../host/environment/secretStore';
 import { userFolders } from '../../host/environment/userFolders';
 import { readPreviousSecrets } from '../../runtime/secrets/environmentSecret';
+import { replacementOf, servesConfiguration } from '../../runtime/secrets/replacedPassphrase';
 import { storeAgentSecrets, storePassphrase } from '../../servers/agentSecrets';
 import type { MachineSecrets } from './machineSecrets';
 
-/** Changes a secret for the schedules too, if they have the one that it replaces. No other secret is copied unasked. */
+/** Returns the user's stored passphrases, if they list this one as a previous one. */
+export async function storedReplacementOf({ reference, file }: SecretNeed, own: string) {
+  const variable = 'env' in reference ? reference.env : secretVariable(reference.secret);
+  const userConfigFile = userFolders(process.env).configFile;
+  // The schedules report a store that can't be read.
+  const { store } = (await readSecretStore(userConfigFile).catch(() => undefined)) ?? {};
+  if (store === undefined || file === undefined) return undefined;
+  const replacement = await replacementOf(store, variable, own);
+  const machine = { userConfigFile, env: process.env };
+  return replacement && (await servesConfiguration(store, file, machine)) ? replacement : undefined;
+}
+
+/** Changes a secret for the schedules and the terminal too, if they have the one that it replaces. No other secret is copied unasked. */
 export async function changeForSchedules(
   { stored }: Pick<MachineSecrets, 'stored'>,
   need: SecretNeed,
@@ -15,10 +29,11 @@ export async function changeForSchedules(
   if ('env' in reference || config === undefined) return;
   const userConfigFile = userFolders(process.env).configFile;
   const variable = secretVariable(reference.secret);
-  const agent = await findInstalledAgent(config, { userConfigFile, env: process.env });
-  const present = agent?.secrets.get(variable);
+  const { store } = await readSecretStore(userConfigFile);
+  const present = store.variables[variable];
   if (present === undefined) return;
-  const isMisread = agent?.misread?.includes(variable) === true;
+  if (!(await servesConfiguration(store, config, { userConfigFile, env: process.env }))) return;
+  const isMisread = variable in store.misread;
   if (!isMisread && (present === value || present !== (await stored(need)))) return;
   if (need.opens === undefined)
     return storeAgentSecrets(userConfigFile, () => Promise.resolve({ [variable]: value }));

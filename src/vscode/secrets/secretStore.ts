@@ -38,7 +38,24 @@ export class SecretStore extends MachineSecrets {
     });
   }
 
+  /** A passphrase that was replaced in a terminal gives way to the new one. */
   protected async current(need: SecretNeed): Promise<string | undefined> {
+    const own = await this.#ownValue(need);
+    const replacement = await this.#replacement(need, own);
+    if (replacement === undefined) return own;
+    if ('secret' in need.reference) {
+      await this.#owned.addPrevious(need, replacement.previous);
+      await this.#owned.set(need, replacement.current, true);
+    }
+    return replacement.current;
+  }
+
+  async #replacement(need: SecretNeed, own: string | undefined) {
+    if (need.opens === undefined || own === undefined) return undefined;
+    return (await import('./scheduleSecrets')).storedReplacementOf(need, own);
+  }
+
+  async #ownValue(need: SecretNeed): Promise<string | undefined> {
     if ('secret' in need.reference) return this.#owned.get(need);
     const { readEnvironmentSecret } = await import('../../runtime/secrets/environmentSecret');
     return readEnvironmentSecret(this.env, need.reference.env);
@@ -78,7 +95,9 @@ export class SecretStore extends MachineSecrets {
   protected async previous(need: SecretNeed): Promise<string[]> {
     if ('secret' in need.reference) return this.#owned.previous(need);
     const { readPreviousSecrets } = await import('../../runtime/secrets/environmentSecret');
-    return readPreviousSecrets(this.env, need.reference.env);
+    const own = await readPreviousSecrets(this.env, need.reference.env);
+    const { previous = [] } = (await this.#replacement(need, await this.#ownValue(need))) ?? {};
+    return [...new Set([...own, ...previous])];
   }
 
   /** Fires when any secret changed, in any window. */

@@ -121,7 +121,7 @@ describe('An incremental cluster on the command line @repeatable', () => {
     const { code, out, err } = await at.run(args, { OLD });
     assert.equal(code, 0, err);
     assert.match(out, /1 backup and 2 copies/);
-    assert.match(err, /Whoever had the previous passphrase.*--new-repository/);
+    assert.match(err, /next incremental backup .* starts a new repository/);
     const { version, incremental } = (await list())[0]?.manifest ?? {};
     assert.deepEqual([version, incremental], [3, newest?.manifest.incremental]);
     for (const root of [at.backupFolder, copies])
@@ -130,11 +130,20 @@ describe('An incremental cluster on the command line @repeatable', () => {
 
   it('warns at the first backup with a new passphrase, and starts a new repository on request', async () => {
     await configure({ copies: undefined });
+    await at.json(['create', 'prod']);
     Object.assign(at.env, { KEY: 'the third passphrase', [previousValuesVariable('KEY')]: NEW });
     assert.match((await at.run(['create', 'prod'])).err, /Whoever had the previous passphrase/);
     await runPrinted(at, [printedBlock('docs/incremental.md', 'Change the passphrase')]);
     await at.json(['create', 'prod']);
-    assert.equal((await readdir(repositories())).length, 2);
+    assert.equal((await readdir(repositories())).length, 3);
+  });
+
+  it('starts a new repository after the passphrase was changed by the command', async () => {
+    at.env['KEY'] = 'the fourth passphrase';
+    const change = ['manage', 'passphrase', 'prod', '--change', '--passphrase-env', 'OLD'];
+    await at.json(change, { OLD: 'the third passphrase' });
+    assert.doesNotMatch((await at.run(['create', 'prod'])).err, /Whoever had/);
+    assert.equal((await readdir(repositories())).length, 4);
   });
 
   it('has its data read by the agent, although the policy has no "verify"', async () => {

@@ -16,7 +16,7 @@ import { restartServiceWhenIdle } from '../../../servers/agentService';
 import { programFile } from '../../agent/programFile';
 import { isAgentPod } from '../../agent/startSchedules';
 import type { Cli } from '../../cli';
-import { cliErrors } from '../../cliErrors';
+import { cliErrors, EXIT } from '../../cliErrors';
 import type { EncryptOptions } from '../../encryptFiles';
 import { clustersThatRefuse } from '../../init/serverSecrets';
 import { passphraseVariable } from '../../passphraseAdvice';
@@ -85,10 +85,6 @@ export async function changePassphrase(
   cli.out.note(
     `It is stored with the previous ones in ${storedSecretsFile(configFile)}, which only you can read.`,
   );
-  if (ofShell !== undefined && ofShell !== env[variable])
-    cli.out.warn(
-      `Your shell still has the previous passphrase. Unset ${variable}${env[`${variable}_FILE`] ? '_FILE' : ''}.`,
-    );
   await reachSchedules(cli, config.file, variable);
   return clusters;
 }
@@ -124,7 +120,7 @@ function requireChangeable({ terminal }: Cli, config: ClusterConfig): string {
 function requireGiven({ out }: Cli, value: string | undefined, variable: string): string {
   if (value === undefined)
     throw cliErrors.variableMissing({
-      message: 'No new passphrase was given.',
+      message: 'No new passphrase was given. A previous one does not count.',
       next: `Run this command in a terminal, or set ${variable} on the machine that backs up.`,
     });
   // Masking a refused one, such as "a", would garble the error.
@@ -136,10 +132,12 @@ async function reachSchedules(cli: Cli, file: string, variable: string): Promise
   const userConfigFile = (await cli.services.folders()).configFile;
   const agent = await findInstalledAgent(file, { userConfigFile, env: cli.terminal.env });
   if (agent === undefined) return;
-  if (!agent.secrets.has(variable) || agent.definition.includes(`LoadCredential=${variable}:`))
-    cli.out.warn(
-      "The agent's service has its own secrets, and still uses the previous passphrase. Run this command as its user, or change its credentials.",
+  if (!agent.secrets.has(variable) || agent.definition.includes(`LoadCredential=${variable}:`)) {
+    cli.out.alert(
+      "The agent's service has its own secrets, and may still use the previous passphrase. Run this command as its user, or change its credentials.",
     );
+    cli.outcome.exit ||= EXIT.incomplete;
+  }
   // It may run an earlier release, which reads its secrets only at its start.
   else if (agent.definition.includes('EnvironmentFile='))
     restartServiceWhenIdle([process.execPath, await programFile()]);

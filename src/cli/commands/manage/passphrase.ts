@@ -81,6 +81,11 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
           );
         for (const note of await gpgNotes(cli, config)) cli.out.note(note);
         if (newRepository) await startNewRepository(terminalCaller(cli, config.file), config);
+        // Re-encrypting asks for itself.
+        for (const changed of sharing.slice(encrypts ? 1 : 0)) {
+          const caller = { ...terminalCaller(cli, changed.file), takesDefaults: yes };
+          await offerNewRepository(caller, await resolveEncryption(cli, changed, options));
+        }
         if (encrypts) await encryptBackups(cli, config, options);
         else if (turnOn === true || newRepository === true || options.change === true)
           cli.out.document({ cluster: name, backups: [], encryptedAgain: [] });
@@ -130,11 +135,6 @@ async function showPassphrases(cli: Cli, config: ClusterConfig, options: Options
   else cli.out.note(`No backup of "${name}" is encrypted with a passphrase.`);
   cli.out.document({ cluster: name, backups: tried, encryptedAgain: [] });
   const unopened = tried.filter(({ opens }) => opens === 'neither');
-  // A passphrase that opens nothing is probably mistyped, and not new.
-  if (unopened.length < tried.length) {
-    const caller = { ...terminalCaller(cli, config.file), takesDefaults: options.yes };
-    await offerNewRepository(caller, cluster);
-  }
   if (unopened.length === 0) return;
   throw configErrors.otherPassphrase({
     message: `${counted(unopened.length, 'backup')} of "${name}" can't be opened with the current or a previous passphrase.`,

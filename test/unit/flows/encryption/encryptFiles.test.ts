@@ -80,11 +80,10 @@ describe('Encrypting existing backups', () => {
     assert.ok(shown.includes('retired') && !shown.includes('applied'), shown.join('\n'));
   });
 
-  it('only warns a script of a repository that the previous passphrase opens', async () => {
+  it('starts a new repository for a script, if the previous passphrase opens the present one', async () => {
     const { run, shown } = mockCaller(undefined, outdated, { isExposed: true });
     await run();
-    assert.match(shown[0] ?? '', /^warning: Whoever had .*--new-repository/);
-    assert.deepEqual(shown.slice(1), ['applied']);
+    assert.deepEqual([shown[0], shown.at(-1)], ['retired', 'applied']);
   });
 
   it('renews an outdated index without a question', async () => {
