@@ -16,7 +16,7 @@ import type { Store } from '../../data/folders/write/deleteEntries';
 import { SparseFile } from '../../data/sparse/sparseFile';
 import type { SparseWriter } from '../../data/sparse/sparseWriters';
 import { namesInHelper, TarRequest } from './tarRequest';
-import { withAttributeAdvice } from '../volumes/lostAttributes';
+import { withAttributeAdvice } from './attributeAdvice';
 
 /** The time that an engine gets to finish writing after the stream has ended. */
 export const FLUSH_TIMEOUT_SECONDS = 600;

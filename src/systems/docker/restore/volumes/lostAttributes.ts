@@ -1,5 +1,4 @@
 import { isAcl, isExtraAttribute } from '../../../../archives/tar/extraAttributes';
-import { isClusterBackupError, rewordError } from '../../../../core/errors';
 import type { RestoreChoices } from '../../../../core/model/model';
 import type { PlanLine } from '../../../../core/model/plan';
 import { blocker, unlessAccepted } from '../../../../core/model/planLines';
@@ -7,8 +6,7 @@ import { truncatedListText } from '../../../../text/figures';
 import { acceptsBlocker, type SourceContent } from '../../changes/model';
 import type { NodeEngine } from '../../cluster/engines';
 import { isPodman } from '../../images/engineImages';
-
-const CODE = 'swarm.attributesLost';
+import { ATTRIBUTES_LOST } from '../contents/attributeAdvice';
 
 interface WrittenContent {
   id: string;
@@ -26,7 +24,7 @@ export function leftOutAttributes(
   on: NodeEngine,
   choices: RestoreChoices,
 ): (name: string) => boolean {
-  if (acceptsBlocker(choices, CODE)) return isExtraAttribute;
+  if (acceptsBlocker(choices, ATTRIBUTES_LOST)) return isExtraAttribute;
   return setsAcls(on) ? () => false : isAcl;
 }
 
@@ -38,18 +36,10 @@ export function lostAttributeLines(
   const losing = written.filter(({ content, on }) => content?.acls && on && !setsAcls(on));
   if (losing.length === 0) return [];
   const line = blocker(
-    CODE,
+    ATTRIBUTES_LOST,
     `The ACLs of ${truncatedListText(losing.map(({ id }) => id))} would be lost`,
     'Podman, and Docker with userns-remap, can’t set them. Restore to another engine, or accept this and set them yourself.',
     { acceptable: true },
   );
   return [unlessAccepted(line, accept)];
-}
-
-/** Says how to restore to a file system that has refused an attribute. */
-export function withAttributeAdvice(error: Error): Error {
-  if (!isClusterBackupError(error) || !error.message.includes('lsetxattr')) return error;
-  return rewordError(error, () => ({
-    message: `${error.message} To restore without ACLs and extended attributes, add --accept ${CODE}.`,
-  }));
 }
