@@ -17,7 +17,9 @@ const MAX_RECORD_BYTES = 400_000;
 const recordSchema = z.object({
   /** Set if the restore is reverted by an undo. */
   paths: z.array(z.string()).optional(),
-  choices: choicesSchema.pick({ only: true, conflict: true, conflicts: true }).optional(),
+  choices: choicesSchema
+    .pick({ only: true, conflict: true, conflicts: true, accept: true })
+    .optional(),
   stays: z.array(z.string()),
   /** The ID of the backup that was restored. It shows which objects were changed afterwards. */
   restored: z.string().optional(),
