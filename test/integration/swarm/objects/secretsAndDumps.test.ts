@@ -61,7 +61,7 @@ describe('The values of secrets, dumps and images @repeatable', function () {
     await engine.docker('service', 'create', '--name', 'migrate', ...job);
     at = new CliWorkspace(join(folder.path, 'work'));
     await at.configure({
-      prod: { system: 'swarm', host: engine.host },
+      prod: { system: 'swarm', host: engine.host, secretValues: false },
       next: { system: 'swarm', host: empty.host, encryption: 'none' },
     });
   });

@@ -30,8 +30,8 @@ describe('Docker Swarm: random swarms, backed up and restored to an empty one', 
         const at = new CliWorkspace(join(folder.path, 'place'), { PASS: 'a passphrase' });
         const encryption = draw.chance(0.5) ? { encryption: { passphrase: { env: 'PASS' } } } : {};
         await at.configure({
-          from: { system: 'swarm', host: source.host, ...encryption },
-          to: { system: 'swarm', host: target.host, ...encryption },
+          from: { system: 'swarm', host: source.host, secretValues: false, ...encryption },
+          to: { system: 'swarm', host: target.host, secretValues: false, ...encryption },
         });
         const before = await readSwarmState(source);
         const { id } = outputSchemas.create.parse(await at.json(['create', 'from'])).backup
