@@ -407,8 +407,8 @@ describe('A rehearsed restore of a swarm @repeatable', function () {
       const { code, out, err } = await place.run(['rehearse', id]);
       assert.equal(await readFile(join(outside, 'file'), 'utf8'), 'written since');
       assert.equal(code, 0, err);
-      assert.match(out, /^OK /);
-      assert.match(err, new RegExp(`Not rehearsed: volume/${first.hostname}/linked \\(`));
+      assert.match(out, /^OK .*\b3 volumes/);
+      assert.doesNotMatch(err, /Not rehearsed/);
 
       for (const engine of swarm.engines) await importResticImage(engine);
       const onNodes = await place.run(['rehearse', id], { PATH: '/nowhere' });
