@@ -8,6 +8,7 @@ import { truncatedListText } from '../../../text/figures';
 import { sessionsSchema } from '../api/apiSchemas';
 import { type ConsulClient, unlessDenied } from '../api/client';
 import { listFact } from '../snapshot/report';
+import type { ConsulStatus } from '../status';
 import { ObjectWriter } from './objectWriter';
 import { type LiveObjects, splitIdAndName } from './restoreSnapshot';
 
@@ -26,13 +27,14 @@ export interface ReturningLocks {
   doubtful: Lock[];
 }
 
-/** @param hasHistory the cluster has seen all writes since the backup, so a missing lock was given up */
 export async function readReturningLocks(
   client: ConsulClient,
-  { facts }: SnapshotReport,
-  { sessions, hasHistory }: Pick<LiveObjects, 'sessions'> & { hasHistory: boolean },
+  content: SnapshotReport,
+  { status, live: { sessions } }: { status: ConsulStatus; live: LiveObjects },
   signal: AbortSignal,
 ): Promise<ReturningLocks> {
+  const { facts } = content;
+  const hasHistory = hasLaterWrites(status, content);
   const locks: ReturningLocks = { abandoned: [], doubtful: [] };
   const endless = new Set(listFact(facts, 'endlessLocks'));
   const entries = [...endless, ...listFact(facts, 'expiringLocks')];
@@ -56,6 +58,16 @@ export async function readReturningLocks(
     else if (endless.has(entry) && isAlive !== true) locks.doubtful.push({ session, key });
   });
   return locks;
+}
+
+/** Whether the cluster has received all writes since the backup, so that a missing lock was given up. */
+function hasLaterWrites(
+  { serverIds, index }: ConsulStatus,
+  { servers = [], identity }: SnapshotReport,
+) {
+  // Emptied servers can have their earlier IDs. The index can be seconds old, so it has to be far behind.
+  const isEmptied = index !== undefined && index + 100 < (identity.index ?? 0) / 2;
+  return !isEmptied && servers.some(({ id }) => serverIds.includes(id));
 }
 
 export function lockItems({ abandoned, doubtful }: ReturningLocks): RestorePlanItem[] {

@@ -86,26 +86,8 @@ export async function readTargetState(
     ...state,
     refusedKinds: await readRefusedKinds(client, content, versions, signal),
     kept: await readKeptMethods(client, request, status.version, signal),
-    locks: await readLocks(client, content, state, signal),
+    locks: await readReturningLocks(client, content, state, signal),
   };
-}
-
-export function readLocks(
-  client: ConsulClient,
-  content: SnapshotReport,
-  { status, live }: TargetState,
-  signal: AbortSignal,
-): Promise<ReturningLocks> {
-  // Emptied servers can have their earlier IDs.
-  const hasHistory =
-    content.servers?.some(({ id }) => status.serverIds.includes(id)) === true &&
-    !isEmptied(content, status);
-  return readReturningLocks(client, content, { sessions: live.sessions, hasHistory }, signal);
-}
-
-/** The reported index can be some seconds old, so only one that is far behind counts. */
-function isEmptied({ identity }: SnapshotReport, { index }: ConsulStatus): boolean {
-  return index !== undefined && index + 100 < (identity.index ?? 0) / 2;
 }
 
 export function restorePlanItems(

@@ -5,14 +5,8 @@ import type { ConsulClient } from '../api/client';
 import { withLoginMethods } from '../loginMethods';
 import { compareCounts, compareRestored } from './checkRestored';
 import { KeyValueDigests } from './keyValueDigests';
-import { settleLocks } from './locks';
-import {
-  readLocks,
-  readTargetState,
-  restorePlanItems,
-  type TargetState,
-  tokenForCheck,
-} from './restorePlan';
+import { readReturningLocks, settleLocks } from './locks';
+import { readTargetState, restorePlanItems, type TargetState, tokenForCheck } from './restorePlan';
 import { readLiveObjects, sendRestore, servicesWithoutAgent } from './restoreSnapshot';
 
 const TOKEN_REPLACED =
@@ -63,7 +57,7 @@ export class WholeRestore {
         signal,
         query: {},
       });
-      target.locks = await readLocks(client, content, target, signal);
+      target.locks = await readReturningLocks(client, content, target, signal);
     }
     this.#keyDigests = KeyValueDigests.of(content);
     const body = this.#keyDigests?.collectFrom(stream) ?? stream;

@@ -53,7 +53,7 @@ async function repack(snapshot: Readable, records: Buffer, archive: Pack): Promi
 async function copyMembers(members: ReturnType<typeof extract>, records: Buffer, archive: Pack) {
   let sums = '';
   for await (const member of members) {
-    const { name, size = 0, mtime } = member.header;
+    const { name, size, mtime } = member.header;
     const add = async (parts: AsyncIterable<Buffer>, newSize: number) => {
       const hash = createHash('sha256');
       const entry = archive.entry({ name, mode: 0o600, mtime, size: newSize });
