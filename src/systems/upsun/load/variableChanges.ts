@@ -15,6 +15,7 @@ import { followActivities } from '../api/activities';
 import { encodePath } from '../api/links';
 import { variableId, type Variable } from '../archive/layout';
 import type { Survey } from '../export/survey';
+import { mayBeSecret } from '../export/variables';
 import { replacing, selectedChange } from './planData';
 import type { Planning } from './planning';
 
@@ -54,13 +55,15 @@ export function planVariable(
 
 /** A copy of production must not get its keys, and a restore of a copy must not change production. */
 function reasonToKeep(
-  { level, isSecret }: Variable,
+  { level, isSecret, name, value }: Variable,
   current: Variable | undefined,
   { head, survey: { api, environment }, choices }: Pick<Planning, 'head' | 'survey' | 'choices'>,
 ): string | undefined {
   if (current && current.value === undefined)
     return "Its current value can't be read for a safety backup";
-  if (current?.isSecret && !isSecret) return 'It has become a secret since the export';
+  // An older release did not count a password inside a value.
+  const wasSecret = isSecret || (!current?.settings.is_sensitive && mayBeSecret(name, value));
+  if (current?.isSecret && !wasSecret) return 'It has become a secret since the export';
   if (current && head.project !== api.projectId && choices.conflict !== 'replace')
     return 'This project has its own value';
   if (level === 'project' && environment.is_main !== true)
