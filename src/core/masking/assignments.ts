@@ -12,7 +12,7 @@ export interface Name {
 }
 
 /** `nested`: an object or a list begins at this position. `end`: after any closing quote. */
-export type Assigned = { value: Span; end: number } | { nested: number };
+type Assigned = { value: Span; end: number } | { nested: number };
 
 const STARTS_LINE = /(?<=(?:^|[\r\n\0])[ \t]{0,200}(?:[-#;]{1,3} ?)?(?:export |ENV |set )?)/y;
 const SIGN = /\]?[ \t]{0,80}(?:=>|:=|=(?![=~])|:(?!:))[ \t]{0,80}/y;

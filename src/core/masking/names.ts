@@ -12,6 +12,7 @@ const SECRET_LAST_WORD =
   /(?:(?<!by|com|sur|(?:proxy|cgi|wsgi|grpc|memcached|first|second|render)_)pass|(?:^|_|bind|root|admin)pw|(?:^|_)(?:creds|psk|jwt|authorization|cookie)|^encrypt|masterauth|(?:basic|digest)_?auth(?:_users)?)$/;
 const AMBIGUOUS_LAST_WORD =
   /(?:key|auth|salt|hook(?:_ur[il])?|(?:^|_)(?:sig|signature|private))s?$/;
+const IN_ENVIRONMENT = /^[A-Z\d_]+_(PASS|KEYS?|AUTH|SALT)\d*(_[A-Z\d_]+)?$/;
 const ORDINARY_KEY =
   /(?:^|_)(?:cache|foreign|gpg|group|hash|hot|idempotency|index|label|lock|object|partition|primary|pub|public|publishable|range|routing|shard|site|sort|topology|unique)_?keys?$/;
 /** After the word for a secret, these make the name that of a fact about it: `token_ttl`, `secretName`. */
@@ -33,9 +34,11 @@ export function secrecyOf(name: string): Secrecy | undefined {
   if (SECRET_LAST_WORD.test(words) || words.endsWith('secret_id')) return 'secret';
   const last = [...words.matchAll(SECRET_WORD)].at(-1);
   if (last !== undefined && !FACT.test(words.slice(last.index + last[0].length))) return 'secret';
-  if (!AMBIGUOUS_LAST_WORD.test(words)) return undefined;
   // In an environment, these words are hardly used for anything else.
-  return /^[A-Z\d_]+_(?:KEYS?|AUTH|SALT)$/.test(name) ? 'secret' : 'ifRandom';
+  const [, word, rest = ''] = IN_ENVIRONMENT.exec(name) ?? [];
+  if (word !== undefined && !FACT.test(rest.toLowerCase()))
+    return word === 'PASS' || !/[A-Z]/.test(rest) ? 'secret' : 'ifRandom';
+  return AMBIGUOUS_LAST_WORD.test(words) ? 'ifRandom' : undefined;
 }
 
 /** Such as `name` or `id`, whose value may look random, but is no secret. */

@@ -56,7 +56,7 @@ const SHAPES: readonly Shape[] = [
   {
     hint: /[kpousrct]_(?:live|test|pat)_|gh[opusr]_|whsec_|glpat-|xox[abprs]-|hv[sbr]\.|SWM[TK]|sk-|npm_|AIza|secret/,
     pattern:
-      /\b((?:[sr]k_(?:live|test)_|whsec_|github_pat_|dckr_pat_|glpat-|xox[abprs]-|SWM(?:TKN|KEY)-1-|AGE-SECRET-KEY-1)[\w+/-]{8,}|(?:gh[opusr]_|npm_|hv[sbr]\.|sk-(?:proj-|ant-api\d\d-)?|AIza)(?=[\w-]{30})(?=[\w-]{0,30}[A-Z])[\w-]+)/g,
+      /(?<![\w\\])((?:[sr]k_(?:live|test)_|whsec_|github_pat_|dckr_pat_|glpat-|xox[abprs]-|SWM(?:TKN|KEY)-1-|AGE-SECRET-KEY-1)[\w+/-]{8,}|(?:gh[opusr]_|npm_|hv[sbr]\.|sk-(?:proj-|ant-api\d\d-)?|AIza)(?=[\w-]{30})(?=[\w-]{0,30}[A-Z])[\w-]+)/g,
   },
   // A JSON web token, and the hash of a password.
   { hint: /eyJ/, pattern: /(?<![\w-])(eyJ[\w-]{8,}\.eyJ[\w-]{8,}\.[\w-]*)/g },

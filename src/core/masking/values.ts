@@ -4,7 +4,7 @@ import type { Secrecy } from './names';
 export type Span = [from: number, to: number, needsQuotes?: boolean];
 
 const SWITCH =
-  /^(?:true|false|yes|no|on|off|none|null|nil|undefined|(?:en|dis)abled|required|optional|mandatory|strict|include|omit|same-origin|basic|bearer|string|[01~]|\**)$/i;
+  /^(?:true|false|yes|no|on|off|none|null|nil|undefined|(?:en|dis)abled|required|optional|mandatory|strict|include|omit|same-origin|basic|bearer|string|[01~]|\**)\)?$/i;
 /** A variable or a template that stands for the secret. One with a default does not count. */
 const REFERENCE =
   /^(?:\$\$?(?:[A-Z_][A-Z_\d]*|[a-z]+(?:_[a-z]+)+|\{[\w.]+(?::?\?[^}]*|:-)?\}|\([^()]*\)|\{\{[^{}]*\}\})|\{\{.*\}\}|%\(?[\w:()]+(?:\)s|%)|<[a-z _-]+>)$/;

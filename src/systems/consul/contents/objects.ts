@@ -55,10 +55,13 @@ export function recordObject(record: Buffer): WalkedObject {
   const { path, kind, value } = decodeRecord(record);
   const { CreateIndex: _, ModifyIndex: __, ...rest } = value;
   // Only in configuration entries can zero mean something other than "not set".
-  const plain = (toApiJson(rest, { zeros: kind === 'config', free: false }) ?? {}) as object;
+  const plain = toApiJson(rest, { zeros: kind === 'config', free: false }) ?? {};
   const json = (fields: object) => `${JSON.stringify(fields, null, 2)}\n`;
   const text = json(plain);
-  const texts = textValue(text, 'SecretID' in plain ? json({ ...plain, SecretID: MASK }) : text);
+  const texts = textValue(
+    text,
+    Object.hasOwn(plain, 'SecretID') ? json({ ...plain, SecretID: MASK }) : text,
+  );
   const facts = factsOf(value, INDEXES);
   // The size must not give away the length of a secret.
   const size = (texts.masked ?? texts.value).length;

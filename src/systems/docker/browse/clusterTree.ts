@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { maskText } from '../../../core/masking/mask';
 import type { ContentsGroup, ContentsItem } from '../../../core/model/model';
 import type { RunContext } from '../../../core/ports';
 import type { Definition } from '../archive/layout';
@@ -329,6 +330,6 @@ function factRows(values: Record<string, string | null | undefined>): [string, s
 
 function labelText(labels: Readonly<Record<string, string>> | null | undefined): string {
   return Object.entries(labels ?? {})
-    .map(([key, value]) => (value === '' ? key : `${key}=${value}`))
+    .map(([key, value]) => (value === '' ? key : maskText(`${key}=${value}`)))
     .join(', ');
 }
