@@ -23,7 +23,7 @@ const STATES: Readonly<Record<Protection['state'], { text: string; tone: Tone }>
 export function protectionSummary(protection: readonly Protection[], system?: System): string {
   const titles = {
     build: 'build folder',
-
+    objects: 'object type',
     ...system?.capabilities.contents?.kindTitles,
   };
   // It stands for all other objects, so it is no figure.
