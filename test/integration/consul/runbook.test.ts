@@ -138,7 +138,7 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
     await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('newer'));
     const { safetyBackup } = outputSchemas.restore
       .loose()
-      .parse(await place.json(['restore', 'prod', '--yes']));
+      .parse(await place.json(['restore', 'prod', '--yes', '--accept', 'core.safetyUnloadable']));
     const back = await place.run(['restore', safetyBackup ?? '', '--go-back', '--yes']);
     assert.equal(back.code, 3, back.err);
     const [offered = ''] = /restore \w+ .*--only kv\/.*/.exec(back.out) ?? [];
