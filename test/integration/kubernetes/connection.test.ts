@@ -177,7 +177,7 @@ describe('The connection to Kubernetes @repeatable', function () {
       },
     });
     const error = await expectError(withClient({}, env, whoAmI), 'kubeconfig.pluginFailed');
-    assert.match(error.message, /exit code 3: Log in\. --client-secret=•+ \*+\.$/);
+    assert.match(error.message, /exit code 3: Log in\. --client-secret=\*+ \*+\.$/);
     assert.doesNotMatch(await read(lab.folder, 'env'), /passphrase/);
   });
 

@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { previousValuesVariable, secretVariable } from '../../../core/config/secrets';
 import { throwIfCancelled } from '../../../core/errors';
 import { defined } from '../../../core/util/defined';
+import { maskText } from '../../../core/masking/mask';
 import { MASK, redact } from '../../../core/util/redact';
 import { untilCancelled } from '../../../core/util/untilCancelled';
 import { parseJson } from '../../../core/util/parseJson';
@@ -175,9 +176,7 @@ function maskSecrets(text: string, { args }: PluginSettings, env: Environment): 
   const secrets = [...Object.entries(env), ...options].flatMap(([name, value = '']) =>
     /secret|token|pass|key|credential/i.test(name) ? value : [],
   );
-  return redact(text, secrets)
-    .replace(/[\w+/=-]{32,}[\w+/=.-]*/g, MASK)
-    .replace(/(\/\/[^\s/:@]*:)[^\s/]+@/g, `$1${MASK}@`);
+  return maskText(redact(text, secrets).replace(/[\w+/=-]{32,}[\w+/=.-]*/g, MASK));
 }
 
 function oneLine(text: string): string {
