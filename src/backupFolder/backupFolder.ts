@@ -265,6 +265,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       return FolderWriter.open(root, name, step, async (file) => {
         await identity.remember();
         await knownIds.add(file);
+        await hideFromGit(root, name.cluster);
       });
     },
     read: async (backup) => readBackupFile(backupPath(root, backup.manifest)),

@@ -11,7 +11,6 @@ import type { BackupFile } from '../core/model/model';
 import { AS_STORED, type BackupFolder, type BackupFolderWriter } from '../core/ports';
 import { errnoOf, backupFolderError, backupFolderErrors } from '../host/fs/errors';
 import { makeFolder, openNewFile, syncFolder, type StepHook } from '../host/fs/files';
-import { hideFromGit } from './gitIgnore';
 import { prepareManifest, type PreparedManifest } from './manifestFile';
 import { withManifestLock } from '../host/locks/ownerFile';
 import {
@@ -69,7 +68,6 @@ export class FolderWriter implements BackupFolderWriter {
     const path = backupPath(root, { cluster: name.cluster, file });
     try {
       await makeClusterFolder(dirname(path));
-      await hideFromGit(root, name.cluster);
       if (await exists(path)) {
         throw backupFolderErrors.exists({ message: `The backup ${path} already exists.` });
       }
