@@ -34,6 +34,9 @@ describe('A copy location that never responds', function () {
   it('does not delay the report of "create", which says what is kept when it is stopped', async () => {
     const at = new CliWorkspace(folder.path, AWS);
     const { port } = server.address() as AddressInfo;
+    // The first backup is compared with the copies, so it asks the location earlier.
+    await at.configure({ prod: { system: 'consul', address: consul.address } });
+    await at.json(['create', 'prod']);
     const copies = [`s3://box?endpoint=http://127.0.0.1:${port}`, './elsewhere'];
     await at.configure({
       prod: { system: 'consul', address: consul.address, encryption: 'none', copies },
@@ -55,7 +58,7 @@ describe('A copy location that never responds', function () {
     const { code, out, err } = await result;
     assert.equal(code, 130, err);
     assert.deepEqual([...new Set(events)], ['backup reported', 'location asked']);
-    const id = (await at.run(['list', '--quiet'])).out.trim();
+    const [id = ''] = (await at.run(['list', '--quiet'])).out.split('\n');
     assert.ok(id !== '' && out.includes(id), out);
     const elsewhere = join(at.folder, 'elsewhere');
     assert.match(err, new RegExp(`${id} .*"prod" is kept .*backup folder.* was copied to `));
