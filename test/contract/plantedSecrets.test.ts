@@ -55,7 +55,8 @@ const BACKUPS: Record<string, (stored: Stored) => Promise<Buffer>> = {
     ),
   nomad({ texts, env, args }) {
     const Templates = texts.map((EmbeddedTmpl) => ({ EmbeddedTmpl }));
-    const job = { ID: 'a', TaskGroups: [{ Tasks: [{ Env: env, Config: { args }, Templates }] }] };
+    // A task's `Env` is masked as a whole.
+    const job = { ID: 'a', TaskGroups: [{ Tasks: [{ Meta: env, Config: { args }, Templates }] }] };
     const Source = JSON.stringify({ Job: job }, null, 2);
     return nomadSnapshot([
       { type: RecordType.Job, value: { ...job, Namespace: 'n', Version: 1 } },

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { ensureGpg } from '../../programs/tools/gpg';
 import { run } from '../../programs/processes';
+import { outputSchemas } from '../cli/support/outputSchemas';
 import { startFaultProxy } from '../../support/faultProxy';
 import { printedBlock, printedSection } from '../../support/printedCommands';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
@@ -135,13 +136,9 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
 
     await registerInTwoCases();
     await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('newer'));
-    const { safetyBackup } = (await place.json([
-      'restore',
-      'prod',
-      '--yes',
-      '--accept',
-      'core.safetyUnloadable',
-    ])) as { safetyBackup?: string };
+    const { safetyBackup } = outputSchemas.restore
+      .loose()
+      .parse(await place.json(['restore', 'prod', '--yes', '--accept', 'core.safetyUnloadable']));
     const back = await place.run(['restore', safetyBackup ?? '', '--go-back', '--yes']);
     assert.equal(back.code, 3, back.err);
     const [offered = ''] = /restore \w+ .*--only kv\/.*/.exec(back.out) ?? [];

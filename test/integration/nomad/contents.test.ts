@@ -16,8 +16,7 @@ describe('The contents of a Nomad backup', function () {
 
   async function output(...args: string[]): Promise<string> {
     const { out, err } = await site.cli.run(args);
-    // HEAT, FLOUR and YEAST are ordinary variables.
-    assert.doesNotMatch(out + err, new RegExp(`hush-(?!env|local|template)|${nomad.token}`));
+    assert.doesNotMatch(out + err, new RegExp(`hush-|${nomad.token}`));
     return out + err;
   }
 
@@ -58,7 +57,7 @@ describe('The contents of a Nomad backup', function () {
     assert.match(await output('cat', id, 'job/bakery/oven'), /--say=\*{8}!/);
     assert.match(await output('find', id, 'oven:7'), /source\/bakery\/oven/);
     assert.match(
-      await output('find', id, 'sh-registry'),
+      await output('find', id, 'hush'),
       /^No matches.*\n.*compressed part \(job\/bakery/,
     );
   });

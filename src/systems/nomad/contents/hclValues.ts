@@ -12,6 +12,7 @@ interface Scope {
   names: string[];
   isList: boolean;
   state: 'name' | 'assigned' | 'value';
+  flags: Set<string>;
 }
 
 /** A literal or a comment, and where it is. */
@@ -19,21 +20,24 @@ export interface PlacedToken {
   token: Token;
   /** Such as `job`, `web`, `env`, `PORT`. Undefined if it is nested too deeply to tell. */
   path: string[] | undefined;
+  /** The attributes of its block that are not `false`, in lower case. */
+  flags: ReadonlySet<string>;
 }
 
 /** Finds the values in HCL or JSON. Names and references to variables are no values. */
 export function placedValues(tokens: readonly Token[]): PlacedToken[] {
   const placed: PlacedToken[] = [];
   const parents: Scope[] = [];
-  let scope: Scope = { outer: [], names: [], isList: false, state: 'name' };
+  let scope: Scope = { outer: [], names: [], isList: false, state: 'name', flags: new Set() };
   const path = () => [...scope.outer, ...scope.names];
   const endStatement = () => {
     if (!scope.isList) Object.assign(scope, { names: [], state: 'name' });
   };
   for (const [at, token] of tokens.entries()) {
     const { type, text } = token;
-    if (parents.length > MAX_DEPTH) placed.push({ token, path: undefined });
-    else if (type === 'comment') placed.push({ token, path: path() });
+    const { flags } = scope;
+    if (parents.length > MAX_DEPTH) placed.push({ token, path: undefined, flags });
+    else if (type === 'comment') placed.push({ token, path: path(), flags });
     else if (type === 'space') {
       if (scope.state === 'value' && text.includes('\n')) endStatement();
     } else if (type !== 'sign') {
@@ -46,15 +50,18 @@ export function placedValues(tokens: readonly Token[]): PlacedToken[] {
         continue;
       }
       scope.state = 'value';
-      if (type !== 'word' || /^-?\d/.test(text)) placed.push({ token, path: path() });
+      if (text !== 'false' && text !== 'null') flags.add(scope.names.join().toLowerCase());
+      if (type !== 'word' || /^-?\d/.test(text)) placed.push({ token, path: path(), flags });
     } else if ('{[('.includes(text)) {
       const isList = text !== '{';
       parents.push(scope);
+      // The arguments of a function belong to the block of their attribute.
       scope = {
         outer: path(),
         names: [],
         isList,
         state: isList ? 'value' : 'name',
+        flags: isList ? flags : new Set(),
       };
     } else if ('}])'.includes(text)) {
       scope = parents.pop() ?? scope;

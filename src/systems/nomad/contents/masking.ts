@@ -1,4 +1,4 @@
-// What only Nomad's records tell: the inputs of a job, and where they have ended up. The core finds all other secrets.
+// What only Nomad's records tell: the environments and inputs of a job, and where they have ended up. The core finds all other secrets.
 import { maskText } from '../../../core/masking/mask';
 import { secrecyOf } from '../../../core/masking/names';
 import { MASK } from '../../../core/util/redact';
@@ -10,10 +10,14 @@ import { decodeFlag } from './variableFlags';
 /** @param field of the API. For a value inside a block such as `Config`, it is the name of that block. */
 export type MaskText = (text: string, field?: string) => string;
 
+/** Jobs get their secrets through these fields and blocks under any name, so everything in them is masked. */
+const SECRET_PARTS = /^(env|environment|auth|headers?|payload|mount_?flags)$/i;
+/** The label of these blocks is a name that says nothing about their values. */
+const NAMED_BLOCKS = ['job', 'group', 'task', 'port', 'volume'];
 /** Any value in these blocks of a source may end up in an environment. */
 const INPUT_BLOCKS = ['variable', 'variables', 'locals'];
 /** Users choose the names in these blocks. */
-const FREE_BLOCKS = /^(Config|Env|(Canary)?Meta|GetterOptions|Parameters|Policy|TaggedAddresses)$/;
+const FREE_BLOCKS = /^(Config|(Canary)?Meta|GetterOptions|Parameters|Policy|TaggedAddresses)$/;
 /** These fields of a job contain a name or one of Nomad's own words. */
 const STRUCTURE =
   /^(Cluster|Datacenters|DelayFunction|DestPath|Driver|HealthCheck|Hook|HostNetwork|Kind|LTarget|(Left|Right)Delim|\w*(Label|Mode|Name|Signal)|Namespace|NodePool|OnUpdate|Operand|ParentID|Perms|Protocol|Provider|Region|RelativeDest|Type)$/;
@@ -104,17 +108,27 @@ export function maskOfComputed(source: string, mask: MaskText): MaskText {
 }
 
 /** Applies a mask to each value of a job. The names in an environment stay visible. */
-export function maskFields(object: JsonObject, mask: MaskText, block?: string): JsonObject {
-  const masked = (value: Json, field: string): Json => {
+export function maskFields(
+  object: JsonObject,
+  mask: MaskText,
+  isSecret = false,
+  block?: string,
+): JsonObject {
+  const masked = (value: Json, isHidden: boolean, field: string): Json => {
     const isFree = FREE_BLOCKS.test(field);
-    if (isObject(value)) return maskFields(value, mask, isFree ? field : undefined);
-    if (Array.isArray(value)) return value.map((item) => masked(item, field));
+    if (isObject(value)) return maskFields(value, mask, isHidden, isFree ? field : undefined);
+    if (Array.isArray(value)) return value.map((item) => masked(item, isHidden, field));
+    if (typeof value === 'boolean') return value;
+    if (isHidden) return MASK;
     if (typeof value === 'string') return mask(value, field);
-    const isFigure = isFree && value !== null && typeof value !== 'boolean';
-    return isFigure && mask(String(value), field) !== String(value) ? MASK : value;
+    return isFree && value !== null && mask(String(value), field) !== String(value) ? MASK : value;
   };
   return Object.fromEntries(
-    Object.entries(object).map(([name, value]) => [name, masked(value, block ?? name)]),
+    Object.entries(object).map(([name, value]) => {
+      const isEnvironment = name === 'EmbeddedTmpl' && object['Envvars'] === true;
+      const isHidden = isSecret || isEnvironment || SECRET_PARTS.test(name);
+      return [name, masked(value, isHidden, block ?? name)];
+    }),
   );
 }
 
@@ -133,8 +147,16 @@ function isInput([block = '', , attribute]: string[]): boolean {
   return INPUT_BLOCKS.includes(block) && !(block === 'variable' && attribute === 'description');
 }
 
-function isSecretPlace({ path }: PlacedToken): boolean {
-  return path === undefined || isInput(path);
+function isSecretPlace({ path, flags }: PlacedToken): boolean {
+  if (path === undefined || isInput(path)) return true;
+  const isTemplate = /^(data|EmbeddedTmpl)$/i.test(path.at(-1) ?? '');
+  if (isTemplate && (flags.has('env') || flags.has('envvars'))) return true;
+  let isLabel = false;
+  return path.some((name) => {
+    const isSecret = !isLabel && SECRET_PARTS.test(name);
+    isLabel = !isLabel && NAMED_BLOCKS.includes(name);
+    return isSecret;
+  });
 }
 
 function hiddenText({ type }: Token): string {

@@ -99,7 +99,7 @@ export function recordObject({ kind, names, only }: Layout, record: RecordFields
   return {
     path: pathOf(kind, json, ...names),
     kind,
-    ...texts(toJson(shown)),
+    ...texts(toJson(shown), toJson(maskFields(maskJson(shown), (text) => text))),
     original: Buffer.from(stringifyExact(json)),
     ...metadataOf(json, { Name: names.includes('Name') ? undefined : textAt(json, 'Name') }),
   };
@@ -114,7 +114,6 @@ export function jobObject(
   const shown = settingsOf(omitKeys(job, ...JOB_STATE));
   const masked = {
     ...maskFields(maskJson(shown), mask),
-    ...(shown['Payload'] !== undefined && { Payload: MASK }),
     // The path shows these anyway.
     ...pickKeys(shown, 'ID', 'Namespace'),
   };

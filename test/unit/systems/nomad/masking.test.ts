@@ -11,23 +11,25 @@ import { withDecodedFlags } from '../../../../src/systems/nomad/contents/variabl
 
 describe('Masking a Nomad job', () => {
   for (const source of [
-    'locals = { "A" = "hush", B: "hush" }',
-    'locals\n{ A = "hush" B = 4711 }',
-    'locals { A = "${f("}", "hush")}hush" }',
-    'locals { A = "$${hush" }',
-    'locals {\r\n A = <<E\r\n}\r\nhush\r\nE\r\n B = "hush" }',
-    'locals { # } hush\n A = var.a == "b" ? "hush" : "hush" }',
-    'locals = merge(var.a, {\n A = "hush" })',
-    'locals = { for k in ["hush"] :\n k => "hush" }',
+    'env = { "A" = "hush", B: "hush" }',
+    'env\n{ A = "hush" B = 4711 }',
+    'env { A = "${f("}", "hush")}hush" }',
+    'env { A = "$${hush" }',
+    'env {\r\n A = <<E\r\n}\r\nhush\r\nE\r\n B = "hush" }',
+    'env { # } hush\n A = var.a == "b" ? "hush" : "hush" }',
+    'env = merge(var.a, {\n A = "hush" })',
+    'env = { for k in ["hush"] :\n k => "hush" }',
     'env { DB_PASSWORD = "hush" API_KEY = 4711 }',
     'env {\r\n TOKEN = <<E\r\n}\r\nhush\r\nE\r\n }',
     'env { TOKEN = base64decode("hush") }',
-    'template {\n env = true\n data = trim("TOKEN=hush") }',
+    'dynamic "env" { content { A = "hush" } }',
+    'locals { A = "hush" }',
+    'template {\n env = true\n data = trim("A=hush") }',
     'template { data = <<E\nport: 1\ndb_password: hush hush\nE\n}',
     'config { user = "a" password = "hush" }',
     'args = ["-c", "run --token hush"]',
     '# vault_token = "hush"',
-    '{"Job": {"Env":\n{"TOKEN": "hush"}, "Templates": [{"EmbeddedTmpl": "TOKEN=hush", "Envvars": true}]}}',
+    '{"Job": {"Env":\n{"A": "${hush", "B": "hush"}, "Templates": [{"EmbeddedTmpl": "A=hush", "Envvars": true}]}}',
   ]) {
     it(`hides the secrets in ${JSON.stringify(source)}`, () => {
       const masked = maskSource(`${source}\nimage = "web"`, maskOfValues([]));
@@ -77,8 +79,8 @@ describe('Masking a Nomad job', () => {
 
   it('hides the rest of a source that is cut off or nested too deeply', () => {
     for (const source of [
-      'locals { A = "hush',
-      'locals { A = <<E\nhush',
+      'env { A = "hush',
+      'env { A = <<E\nhush',
       `${'a {'.repeat(99)} b = "hush"`,
     ]) {
       assert.doesNotMatch(maskSource(source, maskOfValues([])), /hush/);

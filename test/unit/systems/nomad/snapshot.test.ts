@@ -45,8 +45,7 @@ describe('A Nomad snapshot', () => {
         kinds.add(kind);
         assert.doesNotMatch(
           JSON.stringify(facts) + (await textOf(contents, path)),
-          // HEAT, FLOUR and YEAST are ordinary variables.
-          /hush(?!-env|-local|-template)|"SecretID": "\w/,
+          /hush|"SecretID": "\w/,
         );
       }
       assert.equal(
