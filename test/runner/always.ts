@@ -49,12 +49,19 @@ const BYSTANDERS = {
 const SAFE_DEFAULTS = [
   'consul/defaults',
   'swarm/defaults',
+  'ucp/defaults',
+  'dcos/defaults',
+  'upsun/defaults',
+  'consul/lostObjects',
+  'databases/postgresUnlogged',
   'cli/copies/encryptedCopies',
   'agent/alertsArrive',
   'consul/loginMethods',
   'consul/locks',
   'compose/acls',
   'cli/pipedObjects',
+  'cli/replacedPassphrase',
+  'modules/backupFolder/gitIgnore',
 ];
 
 const SERVER_FILES = [
