@@ -53,9 +53,11 @@ describe('A rehearsal of a database', () => {
     const rights = ['--reuid=65534', '--inh-caps=+dac_override', '--ambient-caps=+dac_override'];
     await run('chown', ['-R', '65534', at.cli.folder]);
     const agent = [process.execPath, at.cli.script, 'agent', '--once'];
-    await run('setpriv', [...rights, ...agent], { env: at.cli.environment() }).finally(() =>
-      run('chown', ['-R', '0', at.cli.folder]),
-    );
+    const ran = run('setpriv', [...rights, ...agent], { env: at.cli.environment() });
+    // The backup lacks the image, so the cluster is at risk.
+    await assert
+      .rejects(ran, /ended with 4:[^]*image\/postgres/)
+      .finally(() => run('chown', ['-R', '0', at.cli.folder]));
     const { drill } = await manifestOf(id);
     assert.match(drill?.message ?? '', /^Temporary volumes on node1/);
     assert.equal(drill?.databases?.[0]?.rows, 1002);
