@@ -151,7 +151,7 @@ describe('Gaps and the identity of a Kubernetes cluster @repeatable', function (
     assert.equal(confirmed.code, 4, confirmed.err);
     assert.match(confirmed.err, /was pinned/);
     const { code, out, err } = await site.cli.run(['agent', '--once']);
-    assert.equal(code, 0, out + err);
+    assert.equal(code, 4, out + err);
     const [newest, ...older] = (await list())
       .map(({ manifest }) => manifest)
       .filter(({ origin }) => origin.kind !== 'safety');
