@@ -1,7 +1,6 @@
 import type { SystemDefinition } from '../ports';
 import { editConfig } from './edit';
 import type { ClusterConfig } from './parse';
-import { offersPermission } from './permissions';
 
 /** An object with settings turns dumps on too. */
 export function areDumpsOn({ connection }: Pick<ClusterConfig, 'connection'>): boolean {
@@ -11,14 +10,6 @@ export function areDumpsOn({ connection }: Pick<ClusterConfig, 'connection'>): b
 /** Returns the text of a configuration in which a cluster's databases are dumped. */
 export function withDumpsOn(text: string, config: Pick<ClusterConfig, 'name' | 'connection'>) {
   return areDumpsOn(config) ? text : editConfig(text, ['clusters', config.name, 'databases'], true);
-}
-
-/** The fields that protect databases and secrets in the entry of a new cluster. */
-export function newClusterFields(system: SystemDefinition): Record<string, true> {
-  return {
-    ...(system.capabilities.databases && { databases: true, pause: true }),
-    ...(offersPermission(system, 'secretValues') && { secretValues: true }),
-  };
 }
 
 /** Returns the text of a configuration in which a cluster is rehearsed each week. */
