@@ -91,6 +91,10 @@ for (const [type, start] of Object.entries(JOURNEY_CLUSTERS)) {
       await cluster.damage?.();
       await planDefaultRestore();
       restoredId = (await plannedId()) ?? assert.fail('The plan names no backup.');
+      if (cluster.blocker) {
+        await page().getByText(cluster.blocker).first().waitFor();
+        await page().getByLabel('Continue anyway').check();
+      }
       await page()
         .getByRole('button', { name: /Restore…$/ })
         .click();

@@ -18,6 +18,8 @@ export interface JourneyCluster {
   row?: RegExp;
   /** A backup asks first, because it disturbs the cluster. */
   warns?: true;
+  /** The title of a blocker that its restore has to accept. */
+  blocker?: RegExp;
   /** The cluster's row after a backup, if it is at risk. */
   backedUpRow?: RegExp;
   /** What the page of a new backup says without a policy. */
@@ -130,6 +132,7 @@ async function upsunMock(): Promise<JourneyCluster> {
     added: { encrypts: false, schedules: false },
     row: /^main\d/,
     warns: true,
+    blocker: /The safety backup replaces the backup of/,
     kept: /Until 2 more manual backups are made/,
     assertRestored: () => assert.ok(upsun.requests.some(({ line }) => line.endsWith('/restore'))),
     stop: () => upsun.stop(),
