@@ -45,6 +45,8 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/commands/ls/contents.ts': ['consul'],
   'cli/commands/show/inspect.ts': ['consul'],
   'cli/options/restoreChoices.ts': ['stack', 'consul', 'etcd', 'nomad', 'docker'],
+  // A command that takes a password.
+  'core/masking/shapes.ts': ['docker'],
   // A volume with such a name has data, and not a log that is rotated.
   'core/protection/normalLosses.ts': ['raft'],
   // The manifest's `index` and `term`, which any type that uses Raft can set.

@@ -6,6 +6,7 @@ import type { Contents } from '../../src/core/ports';
 import { searchGuarded } from '../../src/core/search/guardedSearch';
 import { searchContents } from '../../src/core/search/search';
 import { searchFiles } from '../../src/core/search/searchFiles';
+import { encodeText } from '../../src/core/util/textEncoding';
 import { exportText } from '../../src/systems/dcos/marathon/tree';
 import { loadDecoder } from '../../src/systems/etcd/snapshot/objects';
 import { formatById } from '../../src/systems/formats';
@@ -139,6 +140,20 @@ describe('A planted secret', () => {
       assert.deepEqual(masked, []);
     });
   }
+
+  it('is masked in a key in UTF-16, unless it is asked for', async () => {
+    const encoded = (text: string) => encodeText({ text, mark: 'utf-16le' });
+    for (const [path, text, shown] of [
+      ['kv/app/ini', 'PASSWORD=hush\r\n', encoded('PASSWORD=********\r\n')],
+      ['kv/app/key', 'hushA1b2C3d4E5f6G7h8', Buffer.from('********')],
+    ] as const) {
+      const value = encoded(text);
+      const object = valueObject(describeValue({ path, kind: 'key', value }), () => value, {});
+      assert.deepEqual((await object.content(false)).bytes, shown);
+      assert.deepEqual((await object.content(true)).bytes, value);
+      assert.equal(await searchGuarded(object, 'hush'), 'masked');
+    }
+  });
 
   it('is masked in a key of etcd', async () => {
     const decode = await loadDecoder({});

@@ -5,6 +5,7 @@ import { isHarmless, looksRandom } from '../masking/values';
 import type { ContentsObject, WalkedObject, WalkSummary } from '../ports';
 import { defined } from '../util/defined';
 import { MASK } from '../util/redact';
+import { skimText } from '../util/textEncoding';
 import { fingerprintOf } from './fingerprint';
 import { maskedContent } from './maskedContent';
 import { containsText } from './textSearch';
@@ -49,7 +50,7 @@ export function describeValue(object: WalkedObject): ValueRecord {
 function isSecretKey({ kind, path, value }: WalkedObject): boolean {
   const secrecy = kind === 'key' ? secrecyOfPath(path) : undefined;
   if (secrecy === undefined) return false;
-  const start = value.toString('latin1', 0, START_BYTES).trim();
+  const start = skimText(value.subarray(0, START_BYTES)).trim();
   if (secrecy === 'secret') return !isHarmless(start);
   return /^[\w+/=.:-]+$/.test(start) && looksRandom(start);
 }

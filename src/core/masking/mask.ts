@@ -1,4 +1,6 @@
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { MASK } from '../util/redact';
+import { encodeText, skimText } from '../util/textEncoding';
 import { findSecrets } from './findSecrets';
 import type { Span } from './values';
 
@@ -12,8 +14,17 @@ export function maskText(text: string): string {
   return withMasks(text, findSecrets(text), 0, text.length);
 }
 
-/** As `maskText`, for any encoding that extends ASCII. Returns the same buffer if it has no secrets. */
+/** As `maskText`, for UTF-16 with its mark and any encoding that extends ASCII. Returns the same buffer if it has no secrets. */
 export function maskBytes(bytes: Buffer): Buffer {
+  const mark = getBOMEncoding(bytes);
+  if (mark === null || mark === 'utf-8') return maskInWindows(bytes);
+  const text = Buffer.from(skimText(bytes));
+  const masked = maskInWindows(text);
+  // Another program may have appended ASCII.
+  return maskInWindows(masked === text ? bytes : encodeText({ text: masked.toString(), mark }));
+}
+
+function maskInWindows(bytes: Buffer): Buffer {
   const parts: Buffer[] = [];
   const masker = new StreamMasker((part) => parts.push(part));
   masker.push(bytes);
@@ -21,7 +32,7 @@ export function maskBytes(bytes: Buffer): Buffer {
   return masker.hasMasked ? Buffer.concat(parts) : bytes;
 }
 
-/** As `maskBytes`, for bytes that arrive in blocks. The result does not depend on their sizes. */
+/** Masks bytes that arrive in blocks, in an encoding that extends ASCII. The result does not depend on their sizes. */
 export class StreamMasker {
   hasMasked = false;
   /** In Latin-1, in which each character is one byte. */

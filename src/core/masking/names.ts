@@ -17,7 +17,7 @@ const ORDINARY_KEY =
   /(?:^|_)(?:cache|foreign|gpg|group|hash|hot|idempotency|index|label|lock|object|partition|primary|pub|public|publishable|range|routing|shard|site|sort|topology|unique)_?keys?$/;
 /** After the word for a secret, these make the name that of a fact about it: `token_ttl`, `secretName`. */
 const FACT =
-  /_(?:accessor|age|alg|algorithm|at|attempt|audience|backend|bit|claim|cmd|command|count|day|dir|directory|driver|duration|enabled?|encoder|encoding|encryption|endpoint|engine|env|expir[a-z]+|field|file|filename|folder|format|from|header|host|id|interval|issuer|kind|label|len|length|lifetime|limit|locality|location|manager|max|mb|method|min|minute|mode|mount|name|namespace|param|path|pattern|period|policy|port|prefix|provider|ref|regex|required|reset|rotation|scheme|scope|second|selector|server|service|size|source|stdin|store|strength|time|timeout|ttl|type|ur[il]|usage|user|username|validity|var|version)s?(?:_|$)/;
+  /_(?:accessor|age|alg|algorithm|at|attempt|audience|backend|bit|claim|cmd|command|comment|count|day|description|dir|directory|driver|duration|enabled?|encoder|encoding|encryption|endpoint|engine|env|expir[a-z]+|field|file|filename|folder|format|from|header|host|id|interval|issuer|kind|label|len|length|lifetime|limit|locality|location|manager|max|mb|method|min|minute|mode|mount|name|namespace|param|path|pattern|period|policy|port|prefix|provider|ref|regex|required|reset|rotation|scheme|scope|second|selector|server|service|size|source|stdin|store|strength|time|timeout|ttl|type|ur[il]|usage|user|username|validity|var|version)s?(?:_|$)/;
 const SWITCH_OR_REFERENCE =
   /^(?:allow|ask|checksum|disable|enable|existing|max|min|no|num|skip|use)_/;
 
@@ -43,7 +43,7 @@ export function secrecyOf(name: string): Secrecy | undefined {
 
 /** Such as `name` or `id`, whose value may look random, but is no secret. */
 export function namesFact(name: string): boolean {
-  return FACT.test(`_${wordsOf(name)}`);
+  return FACT.test(`_${wordsOf(name).split('_').at(-1)}`);
 }
 
 /** For the path of a key. All below a folder such as `secrets/` is secret. */

@@ -6,11 +6,14 @@ import { secretStart, type Span } from './values';
 
 /** Beyond it, only the names of the fields count. */
 const MAX_LENGTH = 16 * 1024;
+/** With these, or with a plain list, Compose and Kubernetes refer to secrets. */
+const REFERENCE_FIELD = /^(?:environment|gid|key|target|uid)$/i;
 
 const QUOTED = String.raw`"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?`;
+const QUOTED_FIELD = String.raw`"(?:[^"\\\n]|\\.)*"|'[^'\n]*'`;
 const SCALAR = String.raw`${QUOTED}|(?!- )[^\0-\x20"',:[\]{}#][^\r\n,\]}]*`;
 const ENTRY = new RegExp(
-  String.raw`#.*|(?:(${QUOTED})[ \t]{0,80}[:=]|([\w./-]+)(?:[ \t]{0,80}[={]|:(?!\S)))[ \t]*(${SCALAR})?|(${SCALAR})`,
+  String.raw`#.*|(?:(${QUOTED_FIELD})[ \t]{0,80}[:=]|([\w./-]+)(?:[ \t]{0,80}[={]|:(?!\S)))[ \t]*(${SCALAR})?|(${SCALAR})`,
   'g',
 );
 
@@ -30,13 +33,11 @@ export function nestedEnd(text: string, at: number, name: Name): number {
   return limit;
 }
 
-/** Yields the items of a plain list, a `value` or a `default`, and whatever looks random. */
+/** Yields all values, except facts such as `ttl`. A reference to a secret counts only if it looks random. */
 export function* nestedSecrets(text: string, [from, to]: Span, name: Name): Generator<Span> {
-  // Compose and Kubernetes list the names of secrets like this.
-  let isPlainList = !/secrets$/i.test(name.text);
+  const hasReferences = /secrets?$/i.test(name.text);
   for (const entry of text.slice(from, to).matchAll(ENTRY)) {
     const field = (entry[1] ?? entry[2])?.replace(/["']/g, '').slice(0, 200);
-    if (field !== undefined) isPlainList = false;
     const scalar = entry[3] ?? entry[4];
     if (scalar === undefined || /^[\d.eE+-]+[ \t]*$/.test(scalar)) continue;
     if (field !== undefined && namesFact(field)) continue;
@@ -45,8 +46,8 @@ export function* nestedSecrets(text: string, [from, to]: Span, name: Name): Gene
     // The limit may have cut it.
     if (isQuoted && closingQuote(scalar, 0, true) !== scalar.length - 1) continue;
     const value = isQuoted ? scalar.slice(1, -1) : scalar.trimEnd();
-    const isSecret = isPlainList || /^(?:value|default)$/i.test(field ?? '');
-    const offset = secretStart(name.text, isSecret ? 'secret' : 'ifRandom', value);
+    const isReference = hasReferences && (field === undefined || REFERENCE_FIELD.test(field));
+    const offset = secretStart(name.text, isReference ? 'ifRandom' : 'secret', value);
     if (offset !== undefined) yield [start + offset, start + value.length];
   }
 }

@@ -1,3 +1,4 @@
+import { skimText } from '../util/textEncoding';
 import { matchAt } from './quotes';
 import { isHarmless, looksRandom, type Span } from './values';
 
@@ -29,7 +30,7 @@ function option(programs: string, flag: string): Shape {
 }
 
 const isEncodedSecret: Shape['isSecret'] = (value, hasSecrets) =>
-  hasSecrets(Buffer.from(value, 'base64').toString('latin1'));
+  hasSecrets(skimText(Buffer.from(value, 'base64')));
 
 const SHAPES: readonly Shape[] = [
   // The password in an address may contain `@`, and in practice also `/`. A port or a digest is none.
@@ -99,7 +100,7 @@ function* privateKeys(text: string): Generator<Span> {
 }
 
 export function hasPrivateKey(bytes: Buffer): boolean {
-  return bytes.includes('PRIVATE KEY') && !privateKeys(bytes.toString('latin1')).next().done;
+  return !privateKeys(skimText(bytes)).next().done;
 }
 
 /** @param hasSecrets looks into a decoded value */

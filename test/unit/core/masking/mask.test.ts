@@ -3,6 +3,8 @@ import fc from 'fast-check';
 import { maskedTexts } from '../../../../src/core/contents/changeTexts';
 import { maskBytes, maskText, StreamMasker } from '../../../../src/core/masking/mask';
 import { isSecretFile, secrecyOfPath } from '../../../../src/core/masking/names';
+import { hasPrivateKey } from '../../../../src/core/masking/shapes';
+import { encodeText } from '../../../../src/core/util/textEncoding';
 import { HARMLESS, PLANTED } from '../../../support/plantedSecrets';
 
 const plain = (marked: string) => marked.replace(/[«»]/g, '');
@@ -46,6 +48,29 @@ describe('The masker', () => {
     const harmless = around('ä');
     assert.equal(maskBytes(harmless), harmless);
   });
+
+  for (const mark of ['utf-16le', 'utf-16be'] as const) {
+    const encoded = (text: string) => encodeText({ text, mark });
+
+    it(`masks ${mark} with a byte-order mark, and keeps the encoding`, () => {
+      for (const marked of [...PLANTED, `${'\n'.repeat((1 << 20) - 12)}password=«hush€»\n😀`])
+        assert.ok(maskBytes(encoded(plain(marked))).equals(encoded(masked(marked))), marked.trim());
+      for (const bytes of HARMLESS.map(encoded)) assert.equal(maskBytes(bytes), bytes);
+    });
+
+    it(`masks what another program has appended to ${mark}`, () => {
+      const file = (value: string) =>
+        Buffer.concat([encoded(`pwd=${value}\n`), Buffer.from(`\npwd=${value}\n`)]);
+      assert.deepEqual(maskBytes(file('hush')), file('********'));
+    });
+
+    it(`finds secrets in the Base64 of ${mark}, and private keys`, () => {
+      const field = (text: string) => `{"Data": "${encoded(text).toString('base64')}"}`;
+      assert.equal(maskText(field('PASSWORD=hush')), '{"Data": "********"}');
+      assert.equal(maskText(field('MODE=fast')), field('MODE=fast'));
+      assert.ok(hasPrivateKey(encoded('-----BEGIN PRIVATE KEY-----\nhush\n')));
+    });
+  }
 
   it('masks a secret on the border of two windows', () => {
     for (const shift of [0, 5, 9, 12, 15]) {
