@@ -20,7 +20,7 @@ export type Retention = Pick<
   'schedules' | 'keepManual' | 'manualCount' | 'maxBackups'
 >;
 
-/** Returns the fields that a policy needs changed to keep all these backups, also after its next backup. */
+/** Returns the fields that a policy needs changed to keep all these backups, and as many new ones. */
 export function fieldsToKeep(
   policy: FolderRetention,
   backups: readonly PolicyBackup[],
@@ -28,7 +28,7 @@ export function fieldsToKeep(
 ): Retention {
   const { schedules = [], keepManual, manualCount, maxBackups, timeZone } = policy;
   const widened = schedulesToKeep(schedules, backups, now, timeZone);
-  const room = backups.length + 1;
+  const room = 2 * backups.length;
   const losesManual = droppedBy({ keepManual, manualCount }, backups, now).length > 0;
   return {
     ...(widened !== schedules && { schedules: widened }),
@@ -48,32 +48,39 @@ export function schedulesToKeep(
   if (schedules.length === 0) return schedules;
   const scheduled = backups.filter((backup) => backup.scheduled);
   const dropped = (some: Schedules) => droppedBy({ schedules: some, timeZone }, scheduled, now);
-  const reaching = (some: Schedules, interval: string, oldest: number) =>
-    withCount(some, interval, intervalsSince(oldest, interval, scheduled, timeZone) + 1);
+  const since = (oldest: number, interval: string) =>
+    intervalsSince(oldest, interval, scheduled, timeZone);
 
   if (schedules.length > 1 && dropped(schedules).length === 0) return schedules;
 
   // A daily count alone would keep old backups for only a few more nights.
   const oldest = oldestOf(scheduled);
   let widened = LONG_SCHEDULES.filter(({ days }) => now.getTime() - oldest > days * DAY_MS).reduce(
-    (some, { interval, count }) => withCount(reaching(some, interval, oldest), interval, count),
+    (some, { interval, count }) =>
+      withCount(some, interval, Math.max(count, 2 * since(oldest, interval))),
     schedules,
   );
   for (const interval of INTERVALS) {
     const lost = dropped(widened);
     if (lost.length === 0) return widened;
-    const more = reaching(widened, interval, oldestOf(lost));
+    const more = withCount(widened, interval, since(oldestOf(lost), interval) + scheduled.length);
     if (dropped(more).length < lost.length) widened = more;
   }
   return dropped(widened).length === 0 ? widened : [];
 }
 
-/** Returns the backups that a policy deletes once it has made another. */
+/** Returns the backups that a policy deletes once it has made as many new ones, a night apart. */
 function droppedBy(policy: FolderRetention, backups: readonly PolicyBackup[], now: Date) {
-  const created = now.getTime() + DAY_MS;
+  const afterNights = (nights: number) => now.getTime() + nights * DAY_MS;
   const intact = { pinned: false, check: 'ok', missing: false, bytes: 0, alike: '' } as const;
-  const next: PolicyBackup = { ...intact, id: '', created, scheduled: true };
-  const { decisions } = decideRetention(policy, [...backups, next], new Date(created));
+  const later = backups.map((_, at): PolicyBackup => ({
+    ...intact,
+    id: `${at}`,
+    created: afterNights(at + 1),
+    scheduled: true,
+  }));
+  const then = new Date(afterNights(later.length));
+  const { decisions } = decideRetention(policy, [...backups, ...later], then);
   return backups.filter((_, at) => decisions[at]?.keptBy.every((by) => by === 'guard'));
 }
 

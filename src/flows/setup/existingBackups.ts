@@ -52,7 +52,7 @@ export async function withExistingKept<P extends Proposal>(
     );
   else if (Object.keys(fields).length > 0)
     dialog.note(
-      `"${name}" already has ${counted(backups.length, 'backup')}. Its policy keeps them.`,
+      `"${name}" already has ${counted(backups.length, 'backup')}. Its policy has room for them, and for as many new ones.`,
     );
   return { ...proposal, existing: { key, fields } };
 }

@@ -18,5 +18,7 @@ export async function countAsScheduled(
   // With these, a scheduled backup has other contents.
   if (times === undefined || (policy.parts ?? policy.mode ?? policy.before) !== undefined) return;
   const folder = openBackupFolder(backupFolderOptions(backupFolder, log));
+  // A cluster that is added again may be overdue, which only a scheduled backup ends.
+  if ((await folder.list(name)).some(({ manifest }) => manifest.origin.kind === 'schedule')) return;
   await folder.writeLastScheduled(name, { moment: times.upTo(created), at: created });
 }

@@ -27,15 +27,18 @@ function deletedAfter(nights: number, policy: FolderRetention, backups: PolicyBa
 describe('a policy for a cluster that has backups', () => {
   it('stays as it is if it keeps them', () => {
     assert.deepEqual(fieldsToKeep(NIGHTLY, [], NOW), {});
-    assert.deepEqual(
-      fieldsToKeep(NIGHTLY, [...series(13, 24), madeHoursAgo(9000, false)], NOW),
-      {},
-    );
+    assert.deepEqual(fieldsToKeep(NIGHTLY, [...series(7, 24), madeHoursAgo(9000, false)], NOW), {});
   });
 
   it('keeps all of them, whichever schedule has made them', () => {
     for (const hours of [0.5, 1, 7, 24, 24 * 7, 24 * 30])
       assert.deepEqual(deletedAfter(1, NIGHTLY, series(42, hours)), [], `every ${hours} hours`);
+  });
+
+  it('keeps nightly backups for as many nights again', () => {
+    for (const nights of [5, 13, 17, 60])
+      for (const policy of [NIGHTLY, { ...NIGHTLY, maxBackups: 6 }])
+        assert.deepEqual(deletedAfter(nights, policy, series(nights, 24)), [], `${nights} nights`);
   });
 
   it('does not let a few nights push out monthly backups', () => {

@@ -25,13 +25,21 @@ describe('adding a cluster that has backups', () => {
     await setup.run();
     const [{ policy } = {}] = Object.values(setup.clusters());
     const { schedules } = policy as { schedules: { interval: string; count: number }[] };
-    return { schedules, shown: setup.summaries[0]?.['Schedule'] };
+    return { schedules, shown: setup.summaries[0]?.['Schedule'], notes: setup.shown.join('\n') };
   }
 
   it('proposes schedules that keep them, also those that are only copies', async () => {
     const { schedules, shown } = await add({ backups });
     assert.ok((schedules.find(({ interval }) => interval === '1d')?.count ?? 0) > 14);
     assert.doesNotMatch(shown ?? '', /up to 14 backups/);
+  });
+
+  it('says how much room it has', async () => {
+    const { notes } = await add({ backups });
+    assert.match(
+      notes,
+      /has 20 backups\. Its policy has room for them, and for as many new ones\./,
+    );
   });
 
   it("overrides the file's schedules if those would delete some", async () => {

@@ -13,6 +13,6 @@ describe('the first schedule in the policy form', () => {
 
   it('is its preset, unless that would delete backups', () => {
     assert.equal(keepingBackups(preset, nightly(3), subject), preset);
-    assert.deepEqual(keepingBackups(preset, nightly(10), subject), [{ ...preset[0], kept: '11' }]);
+    assert.deepEqual(keepingBackups(preset, nightly(10), subject), [{ ...preset[0], kept: '20' }]);
   });
 });
