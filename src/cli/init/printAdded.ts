@@ -1,5 +1,6 @@
 import { dumpsObstacle } from '../../core/config/databases';
 import type { ClusterConfig } from '../../core/config/parse';
+import { isRemote, locationText } from '../../core/copies/copyAddress';
 import { advise, commandPart } from '../../core/advice';
 import { isLarge } from '../../flows/setup/lookAtData';
 import { largeDataText } from '../../core/incremental/advice';
@@ -35,6 +36,9 @@ function printSettings({ out }: Cli, config: ClusterConfig, { system }: NewClust
     out.note(leftOut);
     out.note(`  To turn it on, run "${actionCommand('encrypt', config.name)}".`);
   }
+  const isPlain = config.encryption === 'none' && !config.isEncryptionUndecided;
+  for (const { to } of isPlain ? (config.policy?.copies ?? []) : [])
+    if (isRemote(to)) out.note(`Backups are copied to ${locationText(to)} without encryption.`);
   if (system.capabilities.databases && isPauseOn(config)) out.note(newPauseText(system));
 }
 

@@ -60,7 +60,8 @@ export function encryptionRow(
 }
 
 function encryptionText(encryption: ClusterConfig['encryption']): string {
-  if (encryption === 'none') return 'none: anyone who gets a backup can read its secrets';
+  if (encryption === 'none')
+    return 'none: anyone who gets a backup can read its secrets. This allows readable copies in buckets';
   if ('passphrase' in encryption) return 'with a passphrase';
   return `with the public keys in ${counted(encryption.publicKeys.length, 'file')}`;
 }

@@ -114,6 +114,7 @@ describe('The summary of a set-up', () => {
       await setup.run();
       const { Encryption = '', Copy = '' } = setup.summaries.at(-1) ?? {};
       assert.match(`${Encryption} ${Copy}`, /^none: anyone .* s3:/);
+      assert.match(Encryption, /readable copies in buckets/);
       const { encryption, copies } = setup.clusters()['consul'] ?? {};
       assert.deepEqual([encryption, copies], ['none', [BUCKET]]);
     });
