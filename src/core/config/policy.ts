@@ -117,7 +117,7 @@ export const policySchema = z
       .max(100)
       .optional()
       .describe(
-        'For UCP and backups on a platform: pruning stops if the newest backup is smaller than the previous one by more than this percentage. Default: 50.',
+        'Where lost objects are not counted, such as on a platform: pruning stops if the newest backup is smaller than the previous one by more than this percentage. Default: 50.',
       ),
     verify: z
       .strictObject({

@@ -34,7 +34,7 @@ const GROUPS: readonly [title: string, lines: PolicyField[], hint?: string][] = 
   [
     'If the newest backup is much smaller',
     ['smallerBy'],
-    'Only for UCP and backups on a platform. Data may be missing from it, so older backups are kept until the next good one.',
+    'Only where lost objects are not counted, such as on a platform. Data may be missing from it, so older backups are kept until the next good one.',
   ],
 ];
 
