@@ -5,8 +5,10 @@ import { defectTexts } from '../core/operations/copy/copyText';
 import { isGoneForGood } from '../core/operations/copy/lostCopies';
 import { type ClusterBackupError, coreErrors } from '../core/errors';
 import type { CopyReport } from '../core/operations/copy/copyTypes';
+import { sendCopyAlert } from '../flows/backup/backupAlerts';
 import { isByCommandLine } from '../host/state/activityOwnerLabel';
 import { counted, listText } from '../text/figures';
+import { alertSender } from './alertSender';
 import { askMissingBucketKeys } from './bucketKeys';
 import type { Cli } from './cli';
 import { EXIT } from './cliErrors';
@@ -42,7 +44,10 @@ export async function copyNewBackups(cli: Cli, newBackups: readonly NewBackup[])
   await flushStream(cli.terminal.stdout);
   try {
     for (const { config } of jobs) await askMissingBucketKeys(cli, locationsOf(config));
-    await copyToLocations(cli, jobs, (job, to, report) => printCopyResult(cli, job, to, report));
+    await copyToLocations(cli, jobs, async (job, to, report) => {
+      await printCopyResult(cli, job, to, report);
+      if (report) await sendCopyAlert(job.config, alertSender(cli), report);
+    });
   } catch (error) {
     if (cli.context.signal.aborted) throw await cancelledAfterBackupsError(cli, newBackups);
     throw error;

@@ -8,6 +8,7 @@ import type { PolicyLocation } from '../runtime/calls/policyOperations';
 import { secretsToFreeSpace } from '../runtime/storage/unusedData';
 import { utcTimeText } from '../text/terminal';
 import type { Cli } from './cli';
+import { EXIT } from './cliErrors';
 import { loadConfiguration, requireCluster, type Configuration } from './configuration';
 import { copyNewBackups, type NewBackup } from './copyNewBackups';
 import { requireSystem, resolveClusterSecrets, resolveDecryptionSecrets } from './secrets';
@@ -28,15 +29,16 @@ export function copyAndPruneAfter(cli: Cli, newBackups: readonly NewBackup[]): P
     note: (text, tone) => (tone === 'warning' ? out.warn(text) : out.note(text)),
     timeText: utcTimeText,
   };
-  const warnOfFailure = (error: unknown) => {
+  const reportFailure = (error: unknown) => {
     const { message, next } = toErrorInfo(error);
-    out.warn(`The backup was made, but pruning did not finish: ${message} ${next}`);
+    out.alert(`The backup was made, but pruning did not finish: ${message} ${next}`);
+    cli.outcome.exit ||= EXIT.incomplete;
   };
   return copyAndPrune(
     {
       copy: () => copyNewBackups(cli, newBackups),
       currentCluster: (name) => currentCluster(cli, name),
-      reportingFailure: (prune) => prune().catch(warnOfFailure),
+      reportingFailure: (prune) => prune().catch(reportFailure),
     },
     dialog,
     newBackups.map(({ config }) => config),

@@ -13,7 +13,7 @@ import { SETUP_COMMAND } from '../core/schedule/scheduleRunner';
 import type { ResolvedCluster } from '../runtime/cluster/resolvedCluster';
 import { coreErrors, hasCode, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { Cli } from './cli';
-import { cliErrors } from './cliErrors';
+import { cliErrors, EXIT } from './cliErrors';
 import { readEnvironmentSecret, readPreviousSecrets } from '../runtime/secrets/environmentSecret';
 import type { PassphraseTestResult } from '../runtime/calls/passphraseOperations';
 import { promptLine } from './terminal/prompt';
@@ -245,10 +245,10 @@ async function askEncryptionPassphrase(cli: Cli, need: SecretNeed): Promise<stri
 }
 
 /**
- * Warns if a passphrase from the environment is new and breaks the rule for new ones. It is not refused, because an
- * unattended backup matters more.
+ * Sets the exit code if a passphrase from the environment is new and breaks the rule for new ones. It is not refused,
+ * because an unattended backup matters more.
  */
-export async function warnAboutWeakPassphrase(
+export async function reportWeakPassphrase(
   cli: Cli,
   { encryption, backupFolder, connected }: ResolvedCluster,
 ): Promise<void> {
@@ -257,7 +257,8 @@ export async function warnAboutWeakPassphrase(
   const problem = newPassphraseProblem(passphrase);
   if (problem === undefined) return;
   if (await opensNewestBackup(cli, { backupFolder, cluster: connected.name }, passphrase)) return;
-  cli.out.warn(`Choose another passphrase for "${connected.name}". ${problem}`);
+  cli.out.alert(`Choose another passphrase for "${connected.name}". ${problem}`);
+  cli.outcome.exit ||= EXIT.incomplete;
 }
 
 /** Tries a passphrase on the newest backup that has one. Returns undefined if there is no such backup to try. */

@@ -3,6 +3,7 @@ import type { BackupList } from '../backups/backupList';
 import { isMissingFromFolder, type Verdict, type VerdictReason } from '../verdict/verdict';
 import { type EventKind, type Hook, isCalledFor } from '../config/hooks';
 import type { PolicyConfig } from '../config/policy';
+import { copyProblem } from './copyProblem';
 import { locationText } from '../copies/copyAddress';
 import type { ErrorInfo } from '../errors';
 import { truncatedListText } from '../../text/figures';
@@ -330,19 +331,20 @@ export class ClusterNotifier {
   }
 
   copyFailed(to: string, error: Failure): void {
-    const text = `Copying the backups of "${this.name}" to ${locationText(to)} failed: ${error.message} ${this.retryText}`;
-    this.workFailed(`copy ${to}`, { kind: 'copyFailed', text, error });
+    const { key, failed } = copyProblem(this.name, to);
+    const text = `${failed} ${error.message} ${this.retryText}`;
+    this.workFailed(key, { kind: 'copyFailed', text, error });
   }
 
   /** Called when a whole run at a location has succeeded. */
   copied(to: string): void {
-    const text = `Copying the backups of "${this.name}" to ${locationText(to)} works again.`;
-    this.problems.solve([`copy ${to}`], text);
+    const { key, solved } = copyProblem(this.name, to);
+    this.problems.solve([key], solved);
   }
 
   /** A location that can't be copied to either is one problem. */
   copyCheckFailed(to: string, error: Failure): void {
-    if (this.problems.get(`copy ${to}`) !== undefined) return;
+    if (this.problems.get(copyProblem(this.name, to).key) !== undefined) return;
     const text = `The copies of "${this.name}" at ${locationText(to)} could not be verified: ${error.message} ${this.retryText}`;
     this.problems.open(`copyCheck ${to}`, { kind: 'checkFailed', text, error }, { items: [to] });
   }

@@ -1,5 +1,6 @@
 import type { PolicyBackup } from '../backups/policyBackup';
 import type { ErrorInfo } from '../errors';
+import { copyProblem } from './copyProblem';
 import type { OpenProblems } from './openProblems';
 
 /** The key of the problem. It fails no run of the agent. */
@@ -21,6 +22,14 @@ export class ManualBackupNotifier {
 
   succeeded(): void {
     this.problems.solve([MANUAL_BACKUP], `Backups of "${this.name}" work again.`);
+  }
+
+  /** @param error not set if the location has the backup */
+  copyEnded(to: string, error?: Pick<ErrorInfo, 'code' | 'message' | 'next'>): void {
+    const { key, failed, solved } = copyProblem(this.name, to);
+    if (error === undefined) this.problems.solve([key], solved);
+    else if (this.problems.get(key) === undefined)
+      this.problems.open(key, { kind: 'copyFailed', text: `${failed} ${error.message}`, error });
   }
 
   /** For the agent. A manual backup does not count, because its own process reports it. */

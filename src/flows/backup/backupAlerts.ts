@@ -2,6 +2,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { webhookNeeds } from '../../core/config/secretNeeds';
 import type { SecretLookup } from '../../core/config/secrets';
 import { type ErrorInfo, messageOf, toErrorInfo } from '../../core/errors';
+import type { CopyReport } from '../../core/operations/copy/copyTypes';
 import type { Log } from '../../core/ports';
 import type { Operations } from '../../runtime/operations';
 
@@ -12,9 +13,15 @@ export interface AlertSender {
   send(params: Parameters<Operations['notifyOfManualBackup']>[0]): Promise<void>;
 }
 
-/** The user has stopped the backup or made a mistake, or another run is using the cluster. */
+/** Mistakes in the command itself. Those in the configuration would fail the next backup too. */
+const MISTYPED =
+  /^cli\.(?:usage|confirmationNeeded)$|\.(?:badLabel|unsupported|unknown[A-Z]\w+|wrongNode)$/;
+
+/** The user has stopped the backup or mistyped it, or another run is using the cluster. */
 const isNoFailure = ({ category, code }: ErrorInfo) =>
-  category === 'cancelled' || category === 'usage' || code === 'vault.locked';
+  category === 'cancelled' ||
+  (category === 'usage' && MISTYPED.test(code)) ||
+  code === 'vault.locked';
 
 /**
  * Runs a manual backup, or a step of it. Tells the cluster's recipients if it fails, and when backups work again.
@@ -36,8 +43,22 @@ export async function withBackupAlerts<T>(
   return result;
 }
 
+/** Tells the cluster's recipients if the copy of a manual backup has failed, and when copying works again. */
+export async function sendCopyAlert(
+  config: ClusterConfig,
+  sender: AlertSender,
+  { to, error }: Pick<CopyReport, 'to' | 'error'>,
+): Promise<void> {
+  if (error === undefined || !isNoFailure(error)) await tellRecipients(config, sender, error, to);
+}
+
 /** Never throws, because the result of the backup matters more. */
-async function tellRecipients(config: ClusterConfig, sender: AlertSender, failure?: ErrorInfo) {
+async function tellRecipients(
+  config: ClusterConfig,
+  sender: AlertSender,
+  failure?: ErrorInfo,
+  to?: string,
+) {
   const notices = config.policy?.notices ?? [];
   if (notices.length === 0) return;
   try {
@@ -49,7 +70,7 @@ async function tellRecipients(config: ClusterConfig, sender: AlertSender, failur
       })),
     );
     const error = failure && { code: failure.code, message: failure.message, next: failure.next };
-    await sender.send({ config, secrets, error });
+    await sender.send({ config, secrets, error, to });
   } catch (error) {
     sender.log.warn(`The recipients of "${config.name}" were not told: ${messageOf(error)}`);
   }

@@ -9,20 +9,22 @@ import { readAsAgent, type SenderOptions } from './readAsAgent';
 
 export interface ManualBackup {
   config: ClusterConfig;
-  /** Not set if the backup was made. */
+  /** Set if this is about the backup's copy at this location. */
+  to?: string | undefined;
+  /** Not set if the backup or the copy was made. */
   error?: Failure | undefined;
   /** Leaves out the recipients that are commands, because somebody else may have written them. */
   skipsCommands?: boolean | undefined;
 }
 
 /**
- * Opens or solves the problem of a failed manual backup, in the agent's memory. What does not arrive waits for the
+ * Opens or solves the problem of a failed manual backup or of its copy, in the agent's memory. What does not arrive waits for the
  * agent, or for the next notification.
  *
  * @throws as `readAsAgent`
  */
 export async function notifyOfManualBackup(
-  { config, error, skipsCommands }: ManualBackup,
+  { config, to, error, skipsCommands }: ManualBackup,
   given: SenderOptions,
 ): Promise<void> {
   const { clusters, options } = await readAsAgent([config], given);
@@ -50,7 +52,8 @@ export async function notifyOfManualBackup(
     () => notices,
   );
   const notifier = new ManualBackupNotifier(cluster.name, problems);
-  if (error === undefined) notifier.succeeded();
+  if (to !== undefined) notifier.copyEnded(to, error);
+  else if (error === undefined) notifier.succeeded();
   else notifier.failed(error);
   await Promise.all(pending);
 }

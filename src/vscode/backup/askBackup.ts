@@ -28,7 +28,7 @@ import { answerText, askQuestion } from '../commands/askQuestion';
 import { fitDialog } from '../ui/messages/dialog';
 import { FIX_BUTTONS } from '../ui/messages/fixButtons';
 import { withBackupAlerts } from '../../flows/backup/backupAlerts';
-import { alertSender } from './alertSender';
+import { alertSender } from '../commands/alertSender';
 
 /** A requested backup, before any question is asked. */
 export interface BackupRequest {

@@ -17,7 +17,7 @@ import type { Ui } from '../ui/ui';
 import { prunableCluster, pruneDialog } from '../policy/applyRetention';
 import { type FinishedBackup, notifyBackupDone, notifyHostedBackupDone } from './notifyBackup';
 import { withBackupAlerts } from '../../flows/backup/backupAlerts';
-import { alertSender } from './alertSender';
+import { alertSender } from '../commands/alertSender';
 
 /** A backup that is ready to run. */
 export type BackupRun = ConfirmedBackup & Pick<FinishedBackup, 'companionButton'>;

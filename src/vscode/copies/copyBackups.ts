@@ -12,6 +12,8 @@ import { hasCopies } from '../commands/filters';
 import { notify } from '../ui/messages/notify';
 import { type Message, messageFrom } from '../ui/messages/message';
 import { errorMessage } from '../ui/messages/errorMessage';
+import { sendCopyAlert } from '../../flows/backup/backupAlerts';
+import { alertSender } from '../commands/alertSender';
 import { copyEncryptionOf } from '../../runtime/cluster/copyEncryption';
 import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
 
@@ -21,7 +23,7 @@ import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
 export async function copyBackupsNow(
   services: Services,
   argument?: ClusterArgument,
-  /** Shows failures only. */
+  /** For the copy of a new backup: shows only failures, and sends them to the recipients. */
   isQuiet = false,
 ): Promise<void> {
   const entry = await chooseCluster(
@@ -45,6 +47,7 @@ export async function copyBackupsNow(
     ),
     onReport: (report) => {
       const { to, error } = report;
+      if (isQuiet) void sendCopyAlert(entry.config, alertSender(services, entry), report);
       for (const text of defectTexts(report)) void services.ui.warn(messageFrom(text));
       if (error === undefined || error.code === 'vault.locked') return;
       const text = `Backups of ${name} could not be copied to ${locationText(to)}.`;

@@ -122,6 +122,29 @@ describe('An alert', function () {
       assert.deepEqual(subjects(), ['problem solved']);
     });
 
+    it('is sent if a key file is missing', async () => {
+      await configure({ notices });
+      const file = join(reader.home, CONFIG);
+      const config = JSON.parse(await readFile(file, 'utf8')) as object;
+      await writeFile(
+        file,
+        JSON.stringify({ ...config, encryption: { publicKeys: ['gone.asc'] } }),
+      );
+      await reader.type(BACK_UP, [], 2);
+      assert.deepEqual(subjects(), ['backup failed']);
+    });
+
+    it('is sent if its copy fails, until a copy is made', async () => {
+      const to = join(folder.path, 'nas');
+      await writeFile(to, 'no folder');
+      await configure({ notices, copies: [{ to }] });
+      await reader.type(`${BACK_UP} || ${BACK_UP}`, [], 4);
+      assert.match(smtp.mails.join(), /Copying the backups of "prod" to /);
+      assert.equal(subjects().length, 1);
+      await reader.type(`rm ${to}; mkdir ${to}; ${BACK_UP}`);
+      assert.deepEqual(subjects(), ['problem solved']);
+    });
+
     it('is solved by a scheduled backup, and fails no run of the agent until then', async () => {
       for (const expected of [['backup failed', 'problem solved'], ['backup failed']]) {
         await configure({ notices }, NO_CONSUL);

@@ -28,7 +28,7 @@ describe('A passphrase from the environment', function () {
           ...(former === undefined ? {} : { CLUSTER_BACKUP_SECRET_KEY_FORMER: former }),
         });
       const first = await create('right');
-      assert.equal(first.code, 0);
+      assert.equal(first.code, 4);
       assert.match(first.err, /another passphrase .*"prod".*at least 8 /);
       const second = await create('right', ['--new-passphrase']);
       assert.equal(second.code, 0, 'a short passphrase that opens the backups is not new');

@@ -20,18 +20,18 @@ import { backupDialog } from './backupDialog';
 import { printNewBackup } from './printNewBackup';
 import { collectPairs, assertAnswersMatchPlan, collectValues } from '../../options/restoreChoices';
 import type { Cli, WithCli } from '../../cli';
-import { cliErrors } from '../../cliErrors';
+import { cliErrors, EXIT } from '../../cliErrors';
 import { requireCluster, invalidConfigError } from '../../configuration';
 import { containerBackupFolderWarning } from '../../doctor/containerBackupFolder';
 import { cancelledAfterBackupsError, type NewBackup } from '../../copyNewBackups';
 import { gpgNotes } from '../../passphraseAdvice';
-import { requireSystem, resolveClusterSecrets, warnAboutWeakPassphrase } from '../../secrets';
+import { reportWeakPassphrase, requireSystem, resolveClusterSecrets } from '../../secrets';
 import { backedUpTitle, newHostedSheet } from '../../../sheets/result';
 import { copyAndPruneAfter, notePruneAfterBackup } from '../../pruneAfterBackup';
 import { backupDocument } from '../../lookup/backupOutput';
 import { actionCommand } from '../../terminal/programCall';
 import { withBackupAlerts } from '../../../flows/backup/backupAlerts';
-import { alertSender } from './alertSender';
+import { alertSender } from '../../alertSender';
 
 interface Options {
   label?: string;
@@ -200,7 +200,7 @@ async function planAndRunBackup(
   const isTyped =
     encryption.kind === 'passphrase' &&
     [...cli.typedSecrets.values()].includes(encryption.passphrase);
-  if (!isTyped && !newPassphrase) await warnAboutWeakPassphrase(cli, cluster);
+  if (!isTyped && !newPassphrase) await reportWeakPassphrase(cli, cluster);
   for (const note of await gpgNotes(cli, config)) cli.out.note(note);
   const operations = await cli.operations();
   const dialog = backupDialog(cli, name, dryRun, onDocument);
@@ -254,8 +254,10 @@ async function planAndRunBackup(
     cli.out.note(`To encrypt this export and later ones, run "${command}".`);
   }
   const containerWarning = await containerBackupFolderWarning(cli.terminal, config);
-  if (containerWarning !== undefined)
+  if (containerWarning !== undefined) {
     cli.out.alert(`${containerWarning.message} ${containerWarning.next}`);
+    if (!config.policy?.copies?.length) cli.outcome.exit ||= EXIT.incomplete;
+  }
   return { config, id: backup.manifest.id, isHosted: false };
 }
 

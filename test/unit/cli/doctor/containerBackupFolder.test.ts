@@ -12,7 +12,8 @@ describe('the default backup folder in a container', function () {
     const config = { clusters: [cluster({ isDefaultBackupFolder: true })] };
     for (const command of [['create', 'prod'], ['doctor']]) {
       const world = { config, operations, backups: [backup()] };
-      const { out, err } = await run(command, { ...world, env });
+      const { code, out, err } = await run(command, { ...world, env });
+      if (command[0] === 'create') assert.equal(code, 4);
       assert.match((out + err).replace(/\s+(Next: )?/g, ' '), deleted);
       const elsewhere = await run(command, world);
       assert.doesNotMatch(elsewhere.out + elsewhere.err, /container/);

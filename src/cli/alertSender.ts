@@ -1,6 +1,6 @@
-import type { AlertSender } from '../../../flows/backup/backupAlerts';
-import type { Cli } from '../../cli';
-import { createSecretLookup } from '../../secrets';
+import type { AlertSender } from '../flows/backup/backupAlerts';
+import type { Cli } from './cli';
+import { createSecretLookup } from './secrets';
 
 export function alertSender(cli: Cli): AlertSender {
   return {
