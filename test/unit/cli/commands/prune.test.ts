@@ -44,6 +44,19 @@ function world(planned = plan(), more: CliScenario = {}): CliScenario {
   return { config: { clusters: [cluster({ policy: POLICY })] }, operations, ...more };
 }
 
+describe('pruning after a manual backup', () => {
+  it('ends the backup with 4 if it fails', async () => {
+    const operations: Partial<Operations> = {
+      backup: () => Promise.resolve({ backup: backup() }),
+      planPrune: () => Promise.reject(new Error('no access')),
+    };
+    const config = { clusters: [cluster({ policy: { keepManual: 1 } })] };
+    const { code, err } = await run(['backup', 'prod'], { config, operations });
+    assert.match(err, /pruning did not finish/);
+    assert.equal(code, 4);
+  });
+});
+
 describe('cluster-backup prune', () => {
   it('shows all backups with reasons, and stops there with --dry-run', async () => {
     const outcome = await run(['prune', 'prod', '--dry-run'], world());
