@@ -11,6 +11,8 @@ cp hostname machine-id /etc/
 mkdir -p home/ops var/lib/systemd/linger var/spool/cron var/log
 install -d -m 1777 var/tmp
 install -d -m 1730 -g crontab var/spool/cron/crontabs
+# Cron looks for new crontabs only if this folder has changed in another second than it has seen.
+touch -d 2000-01-01 var/spool/cron/crontabs
 ln -sfn /run var/run
 mount --bind home /home
 mount --bind var /var
