@@ -2,6 +2,7 @@ import { pickNextStep } from '../core/advice';
 import type { SystemDefinition, ClusterContents } from '../core/ports';
 import { canAcknowledge, CLUSTER_ID, type Protection } from '../core/protection/protection';
 import type { Acknowledgement } from '../core/protection/acknowledge';
+import { isObjectsId } from '../core/protection/lostObjects';
 import { canBeNormal } from '../core/protection/normalLosses';
 import type { Notice, Row, Sheet, Table, Tone } from '../core/model/sheet';
 import { reasonsByCause } from '../core/verdict/reasonsByCause';
@@ -26,9 +27,9 @@ export function protectionSummary(protection: readonly Protection[], system?: Sy
     objects: 'object type',
     ...system?.capabilities.contents?.kindTitles,
   };
-  // It stands for all other objects, so it is no figure.
+  // These are parts of one snapshot, so they are no figure.
   const places = protection
-    .filter(({ id, state }) => id !== CLUSTER_ID || state !== 'protected')
+    .filter(({ id, state }) => state !== 'protected' || (id !== CLUSTER_ID && !isObjectsId(id)))
     .filter(({ exportFlaw }) => !exportFlaw);
   const states = ['unprotected', 'protected', 'leftOut'] as const;
   return states

@@ -151,9 +151,9 @@ function lastSeenFacts(entry: ClusterEntry, now: Date): Fact[] {
 
 function protectionFact({ entry, state }: ClusterFindings): Fact | undefined {
   const { protection = [] } = state.verdict ?? {};
+  const text = protectionSummary(protection, entry.definition);
   // A single snapshot of everything needs no list.
-  if (protection.length < 2) return undefined;
-  return { icon: 'shield', text: protectionSummary(protection, entry.definition) };
+  return protection.length < 2 || text === '' ? undefined : { icon: 'shield', text };
 }
 
 function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
