@@ -35,9 +35,9 @@ describe('An alert', function () {
   });
   afterEach(() => Promise.all([smtp.stop(), folder.remove()]));
 
-  function configure(policy: object, address = consul.address) {
+  function configure(policy: object, address = consul.address, fields = {}) {
     const schedules = [{ interval: '1y', count: 2 }];
-    const prod = { system: 'consul', address, policy: { schedules, ...policy } };
+    const prod = { system: 'consul', address, policy: { schedules, ...policy }, ...fields };
     return writeFile(join(reader.home, CONFIG), JSON.stringify({ clusters: { prod } }));
   }
   const subjects = () => smtp.mails.splice(0).map((mail) => /^Subject: .*: (.*)/m.exec(mail)?.[1]);
@@ -123,13 +123,7 @@ describe('An alert', function () {
     });
 
     it('is sent if a key file is missing', async () => {
-      await configure({ notices });
-      const file = join(reader.home, CONFIG);
-      const config = JSON.parse(await readFile(file, 'utf8')) as object;
-      await writeFile(
-        file,
-        JSON.stringify({ ...config, encryption: { publicKeys: ['gone.asc'] } }),
-      );
+      await configure({ notices }, consul.address, { encryption: { publicKeys: ['gone.asc'] } });
       await reader.type(BACK_UP, [], 2);
       assert.deepEqual(subjects(), ['backup failed']);
     });
@@ -137,7 +131,7 @@ describe('An alert', function () {
     it('is sent if its copy fails, until a copy is made', async () => {
       const to = join(folder.path, 'nas');
       await writeFile(to, 'no folder');
-      await configure({ notices, copies: [{ to }] });
+      await configure({ notices }, consul.address, { copies: [to] });
       await reader.type(`${BACK_UP} || ${BACK_UP}`, [], 4);
       assert.match(smtp.mails.join(), /Copying the backups of "prod" to /);
       assert.equal(subjects().length, 1);
