@@ -1,7 +1,6 @@
 import { takenAtOf, toPolicyBackup } from '../core/backups/policyBackup';
 import { isOtherFileCode } from '../core/backups/otherFiles';
 import { notUnderstoodNotice } from '../core/contents/errors';
-import type { StoredBackup } from '../core/backups/backup';
 import { safetyBackupName } from '../core/backups/safetyName';
 import { locationText } from '../core/copies/copyAddress';
 import { copyStateText } from '../core/operations/copy/copyText';
@@ -13,31 +12,25 @@ import {
 } from '../core/model/model';
 import { flawsOf, type Flaw } from '../core/protection/flaws';
 import type { Selection } from '../core/protection/selection';
-import type { InspectedFile, SystemDefinition } from '../core/ports';
+import type { SystemDefinition } from '../core/ports';
 import {
   applicableEntries,
-  type Column,
   type Fact,
-  factsWithValues,
   type List,
   type Notice,
   type Section,
   type Sheet,
-  type Table,
 } from '../core/model/sheet';
 import { formatIntervalText } from '../core/time/interval';
-import { ageText, counted, countText, pluralOf } from '../text/figures';
-import { contentsSummaryText, encryptionText, shortIdText, utcTimeText } from '../text/terminal';
+import { counted, countText, pluralOf } from '../text/figures';
+import { contentsSummaryText, utcTimeText } from '../text/terminal';
 import { missingObjectsOf } from '../core/backups/halfRestored';
-import { startedText, tablesTable } from './databases';
+import { startedText } from './databases';
 import { TO_BE_PRUNED } from './row';
-import { addedBytesOf, sizeOf } from '../core/backups/sizes';
 import { sizeFacts } from './rows/sizeFacts';
 import { dataReadText } from './rows/dataVerification';
 import { needTitle } from '../core/model/restoreNeeds';
 import { FACT, indexTitle, type Position } from '../core/model/backupFacts';
-import { keptByText } from './keepReasons';
-import { machinesOf, machineText } from '../core/backups/lines';
 
 /** The decision of a cluster's policy about a backup. Part of the `--json` output. */
 export interface PolicyFacts {
@@ -63,7 +56,7 @@ export interface BackupContext {
 }
 
 /** `cell` is the short form for the table of backups. */
-const STATES = {
+export const STATES = {
   missing: { tone: 'bad', icon: 'error', title: 'File missing', cell: 'FILE MISSING' },
   damaged: { tone: 'bad', icon: 'error', title: 'Damaged', cell: 'DAMAGED' },
   mayLackData: {
@@ -88,7 +81,7 @@ const MAY_LACK_DATA_TEXT =
   'It is not known whether this backup is intact, because files of its repository are missing or incomplete. Verify the backup to find out.';
 
 /** Returns the worst state that applies. */
-function backupState({ state, manifest, mayLackData }: BackupFile): keyof typeof STATES {
+export function backupState({ state, manifest, mayLackData }: BackupFile): keyof typeof STATES {
   const { verification, halfRestored } = manifest;
   if (state === 'missing') return 'missing';
   if (verification?.result === 'damaged') return 'damaged';
@@ -162,7 +155,7 @@ export function backupSheet(
 }
 
 /** That a backup is intact does not mean that it has everything. */
-function withFlaws<N extends Notice>(state: N, flaws: readonly Flaw[]): N {
+export function withFlaws<N extends Notice>(state: N, flaws: readonly Flaw[]): N {
   if (flaws.length === 0) return state;
   const text = [state, ...flaws]
     .map((one) => one.text)
@@ -178,16 +171,16 @@ function hiddenNotice(how: string): Notice & { icon: string } {
   return { tone: 'warning', icon: 'warning', title: 'Hidden version', text };
 }
 
-function startedNotices(backup: BackupFile | undefined): Notice[] {
+export function startedNotices(backup: BackupFile | undefined): Notice[] {
   const started = backup?.manifest.drill?.databases ?? [];
   return started.map((one) => ({ tone: 'good', icon: 'database', title: `${startedText(one)}.` }));
 }
 
-function needNotices({ needs = [] }: Pick<Manifest, 'needs'> = {}): Notice[] {
+export function needNotices({ needs = [] }: Pick<Manifest, 'needs'> = {}): Notice[] {
   return needs.map((need) => ({ tone: 'info', title: `${needTitle(need)}.`, text: need.detail }));
 }
 
-function damagedCopyNotices(backup: BackupFile | undefined): Notice[] {
+export function damagedCopyNotices(backup: BackupFile | undefined): Notice[] {
   return (backup?.manifest.copies ?? [])
     .filter(({ damaged }) => damaged !== undefined)
     .map(({ at }) => ({ tone: 'warning', title: `The copy at ${locationText(at)} is damaged.` }));
@@ -212,7 +205,7 @@ export function retentionFacts(
 }
 
 /** Shown in the tooltip, on the page, and by `show` and `inspect`; with `row` also in the tree and in picks. */
-function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
+export function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
   const { time = utcTimeText, policy = {}, changes } = context;
   const { manifest } = backup;
   const { origin, verification, snapshot = {} } = manifest;
@@ -296,127 +289,10 @@ function storageSection({ manifest }: BackupFile, { backupFolder }: BackupContex
   return { id: 'storage', title: 'Storage', facts };
 }
 
-/** Builds the sheet of a file that was just read. Its contents take precedence over its manifest. */
-export function fileSheet(file: InspectedFile, context: BackupContext = {}): Sheet {
-  const { sheet, backup, verification, error } = file;
-  const versionText = `by version ${verification?.by ?? ''}`;
-  const facts: Fact[] = [
-    ...factsWithValues(sheet.facts),
-    ...(backup?.manifest.incremental
-      ? sizeFacts(backup.manifest)
-      : [[FACT.size, file.size, { as: 'bytes' }] satisfies Fact]),
-    encryptionFact(file.encryption, file.exposes),
-    [
-      backup?.manifest.incremental ? FACT.fileVerified : FACT.verified,
-      !error && verification?.at,
-      { as: 'time', detail: versionText },
-    ],
-    ['File', file.path, { as: 'code' }],
-  ];
-  const tableCount = Object.values(file.tables ?? {}).reduce(
-    (sum, { tables, unlisted = 0 }) => sum + tables.length + unlisted,
-    0,
-  );
-  const names = new Set(facts.map(([name]) => name));
-  const stored = applicableEntries(backup && backupFacts(backup, context));
-  const flaws = backup && !error ? flawsOf(toPolicyBackup(backup), context.selection) : [];
-  // Only the file was read, and not the data in the repository.
-  const isInDoubt = backup?.mayLackData === true && error === undefined;
-  return {
-    ...sheet,
-    verdict: isInDoubt
-      ? backupSheet(backup, context).verdict
-      : sheet.verdict && withFlaws(sheet.verdict, flaws),
-    notices: [
-      ...damagedCopyNotices(backup),
-      ...startedNotices(backup),
-      ...applicableEntries(sheet.notices),
-      ...needNotices(backup?.manifest),
-    ],
-    figures: [
-      tableCount > 0 && [tableCount, tableCount === 1 ? 'table' : 'tables'],
-      ...applicableEntries(sheet.figures),
-    ],
-    facts: [...facts, ...stored.filter(([name]) => !names.has(name))],
-    tables: [tablesTable(file.tables), ...applicableEntries(sheet.tables)].filter(
-      ({ rows }) => rows.length > 0,
-    ),
-  };
-}
-
-const raftIndexOf = (position: Position = {}): number | undefined =>
+export const raftIndexOf = (position: Position = {}): number | undefined =>
   indexTitle(position) === FACT.raftIndex ? position.index : undefined;
 
-/**
- * Builds the table of `list`.
- *
- * @param policies by backup ID
- */
-export function backupsTable(
-  backups: readonly StoredBackup[],
-  now: Date,
-  policies: ReadonlyMap<string, PolicyFacts> = new Map(),
-): Table {
-  const showsKept = policies.size > 0 || backups.some(({ pinned }) => pinned);
-  const showsAdded = backups.some(({ files }) => files[0].manifest.incremental);
-  const showsIndex = backups.some(
-    ({ files }) => raftIndexOf(files[0].manifest.snapshot) !== undefined,
-  );
-  const machines = machinesOf(backups.map(({ files }) => files[0]));
-  const showsMachine = machines.length > 1;
-  const showsMode = backups.some(({ files }) => files[0].manifest.mode !== undefined);
-  const rows = backups.map(({ files: [backup], created, undated, pinned }) => {
-    const { manifest } = backup;
-    const policy = policies.get(manifest.id);
-    const state = backupState(backup);
-    const verified = applicableEntries([
-      state === 'incomplete' && !manifest.verification && STATES.unverified.cell,
-      stateTexts(backup).cell,
-      backup.hidden && 'hidden',
-      policy?.checkOverdue && STATES[state].tone !== 'bad' && 'overdue',
-    ]);
-    const keptBy = policy && (policy.keep ? keptByText(policy.holds) : 'nothing');
-    const cells = applicableEntries([
-      { text: manifest.id, short: shortIdText(manifest.id) },
-      manifest.cluster,
-      showsMachine && (manifest.machine ? machineText([manifest.machine], machines) : '-'),
-      undated ? 'not known' : utcTimeText(new Date(created).toISOString()),
-      undated ? 'not known' : ageText(created, now),
-      sizeOf(manifest),
-      showsAdded && addedBytesOf(manifest),
-      showsIndex && (raftIndexOf(manifest.snapshot) ?? '-'),
-      showsMode && (manifest.mode ?? '-'),
-      encryptionText(manifest.encryption),
-      verified.join(', '),
-      showsKept && (keptBy ?? (pinned ? 'pin' : '-')),
-      labelCell(manifest),
-    ]);
-    return { cells };
-  });
-  const columns = applicableEntries<Column>([
-    { title: 'ID' },
-    { title: 'Cluster' },
-    showsMachine && { title: FACT.machine },
-    { title: 'Created', dropOrder: 3 },
-    { title: 'Age' },
-    { title: 'Size', figures: 'bytes' },
-    showsAdded && { title: 'Added', figures: 'bytes' },
-    showsIndex && { title: FACT.raftIndex, figures: 'count', dropOrder: 1 },
-    showsMode && { title: 'Mode', dropOrder: 2 },
-    { title: 'Encrypted', dropOrder: 4 },
-    { title: 'Verified' },
-    showsKept && { title: 'Kept by' },
-    { title: 'Label' },
-  ]);
-  return { id: 'backups', title: '', noun: ['backup', 'backups'], columns, rows };
-}
-
-function labelCell({ label, origin: { kind } }: Manifest): string {
-  if (kind === 'safety') return safetyBackupName(label);
-  return label ?? (kind === 'manual' ? '' : `(${kind})`);
-}
-
-function encryptionFact(
+export function encryptionFact(
   { kind, keyIds = [] }: Manifest['encryption'],
   exposes = 'the secrets in it.',
 ): Fact {

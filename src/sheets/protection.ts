@@ -1,5 +1,5 @@
 import { pickNextStep } from '../core/advice';
-import type { SystemDefinition, ClusterContents } from '../core/ports';
+import type { SystemDefinition } from '../core/ports';
 import { canAcknowledge, CLUSTER_ID, type Protection } from '../core/protection/protection';
 import type { Acknowledgement } from '../core/protection/acknowledge';
 import { isObjectsId } from '../core/protection/lostObjects';
@@ -100,16 +100,6 @@ export function protectionTable(protection: readonly Protection[], system?: Syst
       };
     }),
   };
-}
-
-/** Returns why an object of the running cluster is not protected. A service includes its dumps. */
-export function reasonOfObject(
-  id: string,
-  { protection = [] }: Pick<Verdict, 'protection'> = {},
-  { ownerOf = (place) => place }: Pick<ClusterContents, 'ownerOf'> = {},
-) {
-  const isOwn = (place: string) => ownerOf(place).replace(/^dump(\/[^/]+).*/, 'service$1') === id;
-  return protection.find((place) => place.reason && isOwn(place.id))?.reason;
 }
 
 /** A place has an entry for each cause. */

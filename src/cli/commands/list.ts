@@ -5,7 +5,7 @@ import { locationsOf, locationText } from '../../core/copies/copyAddress';
 import { hiddenTexts } from '../../core/operations/copy/copyText';
 import { fromErrorInfo } from '../../core/errors';
 import { findIgnoredBackups } from '../../runtime/storage/ignoredBackups';
-import { backupsTable } from '../../sheets/backup';
+import { backupsTable } from '../../sheets/backupsTable';
 import { hostedTable } from '../../sheets/hosted';
 import { counted, truncatedListText } from '../../text/figures';
 import type { WithCli, Cli } from '../cli';

@@ -3,7 +3,6 @@ import * as vscode from 'vscode';
 import type { OnMachine } from '../../runtime/cluster/clusterEntry';
 import type { CallOptions } from '../../servers/workers/caller';
 import { coreErrors } from '../../core/errors';
-import { maskText } from '../../core/masking/mask';
 import type { DecryptionSecrets, TextForm } from '../../core/ports';
 import { withNamesAsLabels, pruneDocument } from '../../sheets/prune';
 import { fullTimeText } from '../../text/localTime';
@@ -66,14 +65,19 @@ export async function provideDefinitionText(services: Services, uri: vscode.Uri)
     return (await import('./objectDocuments')).reloadObjectText(services, query);
   if (query.of === 'backup' || query.of === 'export') {
     const { text = '' } = await readBackupText(services, on, query);
-    return query.secrets ? text : maskText(text);
+    return query.secrets ? text : withoutSecrets(text);
   }
   const entry = services.store.entries.find(({ key }) => key === query.cluster);
   if (entry === undefined) throw sourceGoneError('The cluster is no longer configured.');
   if (query.of === 'prune') return loadPrunePlanText(services, entry);
   const cluster = await services.store.resolve(entry, 'stored');
   const live = await services.machines.of(entry).call('liveText', { cluster, id: query.id });
-  return maskText(live ?? '');
+  return withoutSecrets(live ?? '');
+}
+
+/** The masker is not loaded when the extension activates. */
+async function withoutSecrets(text: string): Promise<string> {
+  return (await import('../../core/masking/mask')).maskText(text);
 }
 
 async function loadPrunePlanText(services: Services, entry: ClusterEntry): Promise<string> {
@@ -122,7 +126,7 @@ export async function showMaskedText(
   text: string,
   options: vscode.TextDocumentShowOptions = { preview: true },
 ): Promise<void> {
-  const masked = maskText(text);
+  const masked = await withoutSecrets(text);
   await vscode.window.showTextDocument(await openReadOnlyText(title, query, masked), options);
   if (masked === text) return;
   // Not awaited, because the user may never answer.

@@ -3,7 +3,7 @@ import { defined } from '../../core/util/defined';
 import { applicableEntries } from '../../core/model/sheet';
 import { commands } from '../../ids';
 import { THIS_MACHINE, type OnMachine } from '../../runtime/cluster/clusterEntry';
-import { reasonOfObject } from '../../sheets/protection';
+import { reasonOfObject } from '../../core/verdict/reasonOfObject';
 import { isStored } from '../../core/backups/backup';
 import { platformErrorOf } from '../store/allBackups';
 import { sheetTreeItem } from '../ui/renderSheet';

@@ -11,7 +11,8 @@ import {
   type Sheet,
 } from '../../core/model/sheet';
 import { FACT } from '../../core/model/backupFacts';
-import { backupSheet, fileSheet } from '../../sheets/backup';
+import { backupSheet } from '../../sheets/backup';
+import { fileSheet } from '../../sheets/fileSheet';
 import { backupPageLayout } from '../../sheets/backupPage';
 import { amountText, bytesText } from '../../text/figures';
 import { timeText } from '../../text/localTime';

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { backupOfFile } from '../../../src/core/backups/backup';
 import type { InspectedFile } from '../../../src/core/ports';
-import { backupSheet, backupsTable, fileSheet } from '../../../src/sheets/backup';
+import { backupSheet } from '../../../src/sheets/backup';
+import { backupsTable } from '../../../src/sheets/backupsTable';
+import { fileSheet } from '../../../src/sheets/fileSheet';
 import { manifest } from '../cli/mocks';
 
 describe('the sheet of a backup', () => {

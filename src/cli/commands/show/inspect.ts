@@ -2,7 +2,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { fromErrorInfo, toErrorInfo } from '../../../core/errors';
 import type { InspectedFile, KeysQuery } from '../../../core/ports';
 import type { Sheet } from '../../../core/model/sheet';
-import { fileSheet } from '../../../sheets/backup';
+import { fileSheet } from '../../../sheets/fileSheet';
 import { cliErrors } from '../../cliErrors';
 import type { Cli, WithCli } from '../../cli';
 import {

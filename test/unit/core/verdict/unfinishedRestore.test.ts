@@ -8,7 +8,8 @@ import { planRemoval } from '../../../../src/core/operations/prune/deleteBackup'
 import { nextInventory } from '../../../../src/core/protection/nextInventory';
 import { decideRetention } from '../../../../src/core/retention/decide';
 import { forecastBackupFolder } from '../../../../src/core/retention/forecastBackupFolder';
-import { backupSheet, backupsTable } from '../../../../src/sheets/backup';
+import { backupSheet } from '../../../../src/sheets/backup';
+import { backupsTable } from '../../../../src/sheets/backupsTable';
 import { made, NOW } from '../backups/files';
 
 const PLACES = ['volume/node1/data'];

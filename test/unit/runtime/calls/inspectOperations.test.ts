@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { editors } from '../../../../src/systems/formats';
 import { inspectOperations } from '../../../../src/runtime/calls/inspectOperations';
 import { applicableEntries, type Cell, type Table } from '../../../../src/core/model/sheet';
-import { fileSheet } from '../../../../src/sheets/backup';
+import { fileSheet } from '../../../../src/sheets/fileSheet';
 import { repositoryRoot, temporaryFolder } from '../../../programs/folders';
 import { metaFor, metaJson } from '../../../support/snapshots/archives';
 import { fixture } from '../../../support/snapshots/fixtures';

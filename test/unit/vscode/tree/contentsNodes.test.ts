@@ -6,7 +6,7 @@ import type { ContentsStore } from '../../../../src/vscode/store/onDemandStore';
 import type { SheetNode } from '../../../../src/vscode/tree/nodes';
 import { groupNode, itemNode } from '../../../../src/vscode/tree/contentsNodes';
 import { dockerCapabilities } from '../../../../src/systems/docker/capabilities';
-import { reasonOfObject } from '../../../../src/sheets/protection';
+import { reasonOfObject } from '../../../../src/core/verdict/reasonOfObject';
 import { rowFacts } from '../../../../src/sheets/row';
 
 type Contents = ReturnType<ContentsStore['of']>;
