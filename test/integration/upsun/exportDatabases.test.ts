@@ -101,10 +101,15 @@ describe('The databases of an Upsun export', () => {
       project().backups.some(({ id }) => id === named),
       failure,
     );
-    const [, ...commands] =
+    const [, goBack, repair] =
       /run "cluster-backup (restore.*?)", and then "cluster-backup (.*?)"/.exec(failure) ??
       assert.fail(failure);
-    for (const command of commands) await shop.run(`${command} --yes`);
+    // Its own safety backup may push out a backup too.
+    const blocked = await shop.run(`${goBack} --yes`, 3);
+    await shop.run(
+      /run: cluster-backup (restore .*limitUnknown)/.exec(blocked)?.[1] ?? assert.fail(blocked),
+    );
+    await shop.run(`${repair} --yes`);
     assert.doesNotMatch(await shop.run('repair shop', 4), /unfinished/);
     assert.match(await shop.run('status shop', 4), /no rehearsal has proved/);
     const listed = await shop.run('list shop --platform');
