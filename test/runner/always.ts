@@ -61,7 +61,7 @@ const SAFE_DEFAULTS = [
   'compose/acls',
   'cli/pipedObjects',
   'cli/replacedPassphrase',
-  'modules/backupFolder/gitIgnore',
+  'backupFolder/gitIgnore',
 ];
 
 const SERVER_FILES = [

@@ -3,10 +3,10 @@ import { execFile } from 'node:child_process';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
-import { renameCluster } from '../../../../src/backupFolder/renameCluster';
-import { temporaryFolder } from '../../../programs/folders';
-import { clock, writeBackup } from '../../../unit/backupFolder/fixtures';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
+import { renameCluster } from '../../../src/backupFolder/renameCluster';
+import { temporaryFolder } from '../../programs/folders';
+import { clock, writeBackup } from '../../unit/backupFolder/fixtures';
 
 describe('A backup folder in a Git repository', () => {
   let repository: Awaited<ReturnType<typeof temporaryFolder>>;
