@@ -9,6 +9,7 @@ import { lineSplitter } from '../output';
 import { LOCKED_EXIT_CODE } from '../program';
 import type { Repository } from '../repository';
 import { BackupOutput } from './backupOutput';
+import { stopIfUnreached } from './unreachedBucket';
 import { DISMISSAL, FLUSHED, GATE_ARG, GATE_SCRIPT, READY } from '../helper/helperScripts';
 import { runInHelper, STALL_MINUTES } from '../helper/helperRun';
 import { serveRepository } from '../helper/tunnel';
@@ -16,8 +17,6 @@ import { serveRepository } from '../helper/tunnel';
 /** restic has saved a snapshot, but could not read everything. */
 const INCOMPLETE_EXIT_CODE = 3;
 const KILLED_EXIT_CODE = 137;
-/** restic itself would try for 15 minutes to open a bucket that the node does not reach. */
-const MAX_FAILURES_TO_OPEN = 4;
 
 /** One run of `restic backup` in a helper container. After a failure, the caller removes the container. */
 export class HelperBackup {
@@ -28,7 +27,6 @@ export class HelperBackup {
   #stall: NodeJS.Timeout | undefined;
   #deleteUnindexed: (() => Promise<void>) | undefined;
   #progressSoFar = 0;
-  #failuresToOpen = 0;
   #isDismissed = false;
 
   constructor(
@@ -44,6 +42,7 @@ export class HelperBackup {
     private readonly context: RunContext,
   ) {
     this.#signal = AbortSignal.any([context.signal, this.#stop.signal]);
+    const watchBucket = stopIfUnreached(target.node, this.#stop);
     this.#output = new BackupOutput(request.contents, {
       status: ({ bytes_done: done, total_bytes: total, files_done: files }) => {
         if (done + total + files !== this.#progressSoFar) this.#stall?.refresh();
@@ -56,7 +55,10 @@ export class HelperBackup {
         });
       },
       allRead: () => this.#events.emit('allRead'),
-      text: (line) => this.#readText(line),
+      text: (line) => {
+        context.log.debug(`restic on ${target.node}: ${this.#output.reason}`);
+        watchBucket(line);
+      },
     });
   }
 
@@ -162,15 +164,6 @@ export class HelperBackup {
       signal: this.#signal,
     });
     await finished(output.resume());
-  }
-
-  #readText(line: string): void {
-    this.context.log.debug(`restic on ${this.target.node}: ${this.#output.reason}`);
-    const [, reason] = /^Stat\(<config.* retrying after \S+ (.*)/.exec(line) ?? [];
-    if (reason === undefined || ++this.#failuresToOpen < MAX_FAILURES_TO_OPEN) return;
-    const next =
-      'Let that machine reach the bucket, or remove "repository", so that the data goes to the backup folder.';
-    this.#stop.abort(this.#failure(`the bucket can't be opened there: ${reason}`, next));
   }
 
   #checkExit(code: number): void {

@@ -1,6 +1,7 @@
 import { asError } from '../../core/util/catchErrors';
 import { runInHelper, STALL_MINUTES } from '../helper/helperRun';
 import { serveRepository } from '../helper/tunnel';
+import { stopIfUnreached } from './unreachedBucket';
 
 /**
  * Stores a copy of a snapshot without some files. It runs in the helper, because patterns differ on Windows.
@@ -8,7 +9,7 @@ import { serveRepository } from '../helper/tunnel';
  * @returns the beginning of the copy's ID, or undefined if restic made none
  */
 export async function copyWithout(
-  target: Parameters<typeof runInHelper>[0],
+  target: Parameters<typeof runInHelper>[0] & { node: string },
   snapshot: string,
   patterns: Iterable<string>,
   cancel: AbortSignal,
@@ -18,10 +19,14 @@ export async function copyWithout(
   const signal = AbortSignal.any([cancel, stop.signal, timeout]);
   const exclusions = [...patterns].map((pattern) => `--exclude=${pattern}`);
   const { address } = target.repository.place;
+  const watchBucket = stopIfUnreached(target.node, stop);
   let copy: string | undefined;
   const code = await runInHelper(target, {
     args: ['rewrite', '--cache-dir=/tmp/cache', ...exclusions, snapshot],
-    onLine: (line) => (copy = /^saved new snapshot ([0-9a-f]{8,})$/.exec(line)?.[1] ?? copy),
+    onLine: (line) => {
+      copy = /^saved new snapshot ([0-9a-f]{8,})$/.exec(line)?.[1] ?? copy;
+      watchBucket(line);
+    },
     serve: (connection) => serveRepository(address, connection, (why) => stop.abort(why), signal),
     signal,
   }).catch((error: unknown) => {

@@ -158,7 +158,8 @@ export class ResticNodeRepository implements NodeRepository {
   ): Promise<string | undefined> {
     if (snapshot === undefined || patterns.length === 0) return snapshot;
     const { repository } = this;
-    const copy = await copyWithout({ repository, shell }, snapshot, patterns, signal);
+    const target = { repository, shell, node: this.ref.node };
+    const copy = await copyWithout(target, snapshot, patterns, signal);
     const all = [...(await listSnapshots(repository.place, signal))];
     const [found, other] = all.filter((id) => copy !== undefined && id.startsWith(copy));
     return other === undefined ? found : undefined;
