@@ -6,7 +6,7 @@ import { hasPlainCopyAt } from '../../core/copies/encryptedCopies';
 import { type LastStatus, readLastStatus, writeLastStatus } from '../../backupFolder/lastStatus';
 import { withFileTimeout } from '../../host/fs/smallFile';
 import { readRunners } from '../../backupFolder/runners';
-import { type Backup, filesInFolder, isStored } from '../../core/backups/backup';
+import { type Backup, filesInFolder, isStored, isUsableFile } from '../../core/backups/backup';
 import { newestRestorable } from '../../core/backups/restorable';
 import type { ClusterConfig } from '../../core/config/parse';
 import { messageOf, throwIfCancelled } from '../../core/errors';
@@ -94,11 +94,11 @@ async function findPlainCopies(
   { name, backupFolder, policy }: Cluster,
   backups: readonly Backup[],
 ) {
+  // No copy run corrects the records of a damaged file.
+  const files = backups.filter(isStored).flatMap(filesInFolder).filter(isUsableFile);
   const found: string[] = [];
   for (const { to } of writableLocations(policy?.copies)) {
-    const isRecorded = backups
-      .filter(isStored)
-      .some((backup) => filesInFolder(backup).some((file) => hasPlainCopyAt(to, file)));
+    const isRecorded = files.some((file) => hasPlainCopyAt(to, file));
     if (isRecorded || (await hasPlainCopiesMark(backupFolder, name, to))) found.push(to);
   }
   return found.length > 0 ? found : undefined;
