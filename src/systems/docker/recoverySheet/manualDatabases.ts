@@ -5,10 +5,10 @@ import { joinPieces } from './manualFolders';
 
 /** Prints the manifest's entry of each dump or log that must be loaded. @param node in the shell. Default: all nodes */
 function dumpsOn(node: string | undefined): string {
-  const onNode = ' and ((.database.place / "/")[1] | @uri) == $node';
+  const onNode = ' and ((.database.place / "/")[1] | @uri) == $machine';
   const isLoaded =
     '(.id as $id | $summary[0].loads as $loads | if $loads then any($loads[]; . == $id) else .database.hasFiles == false end)';
-  return `jq -c ${node ? `--arg node "${node}" ` : ''}--slurpfile summary parts/summary.json '(.logs, .dumps)[]? |
+  return `jq -c ${node ? `--arg machine "${node}" ` : ''}--slurpfile summary parts/summary.json '(.logs, .dumps)[]? |
   select(${isLoaded}${node ? onNode : ''})' parts/manifest.json`;
 }
 
