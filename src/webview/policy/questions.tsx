@@ -80,7 +80,10 @@ export function ScheduleQuestion({ shown, subject, draft, onChange, effectAt }: 
   const current = presetOf(rows);
   const answer = (often: string, long: string) => {
     const preset = PRESETS.find((choice) => choice.often === often && choice.long === long);
-    if (preset === undefined) return onChange(withoutSchedules(draft, subject), 'question');
+    if (preset === undefined) {
+      onChange(withoutSchedules(draft, subject), 'question');
+      return;
+    }
     // For a first schedule, the user has only said how often. How long is our proposal.
     const proposed =
       rows.length === 0 ? keepingBackups(preset.rows, shown.backups, subject) : preset.rows;

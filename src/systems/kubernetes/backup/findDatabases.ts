@@ -81,7 +81,7 @@ export async function findDatabases(
         backup: new ServerBackup(
           dumpId(owner),
           found,
-          { isPausedAnyway: isStopped, mayPause: run.settings.pause === true },
+          { isPausedAnyway: isStopped, mayPause: run.settings.pause },
           context,
         ),
       };

@@ -53,7 +53,7 @@ export async function surveyDatabases(
     .filter((claim) => isStoppedClaim(settings, claim))
     .map(volumeId);
   const isLockedOrStopped = ({ type, database }: ServerBackup) =>
-    (settings.pause === true && type.hasLock === true) || stopped.includes(database.place);
+    (settings.pause && type.hasLock === true) || stopped.includes(database.place);
   return [
     ...servers.map(({ owner, backup }) => ({
       ...expectedEntry(backup, isLockedOrStopped(backup)),
