@@ -8,8 +8,9 @@ function dumpsOn(node: string | undefined): string {
   const onNode = ' and ((.database.place / "/")[1] | @uri) == $machine';
   const isLoaded =
     '(.id as $id | $summary[0].loads as $loads | if $loads then any($loads[]; . == $id) else .database.hasFiles == false end)';
-  return `jq -c ${node ? `--arg machine "${node}" ` : ''}--slurpfile summary parts/summary.json '(.logs, .dumps)[]? |
-  select(${isLoaded}${node ? onNode : ''})' parts/manifest.json`;
+  // Without databases, the machine needs no jq.
+  return `{ ! grep -q '"database"' parts/manifest.json || jq -c ${node ? `--arg machine "${node}" ` : ''}--slurpfile summary parts/summary.json '(.logs, .dumps)[]? |
+  select(${isLoaded}${node ? onNode : ''})' parts/manifest.json; }`;
 }
 
 /** The dump goes to a file first, because a load can't tell a pipe that broke from the end of a dump. */
@@ -30,7 +31,7 @@ export function loadStep(docker: string, node: string, note = ''): ManualStep {
     --mount "$mount" --entrypoint sh "$image" -c "$(ask .database.loadScript)" <"$folder/dump" &&
   : >"$folder/loaded" && rm "$folder/dump" || echo "Not loaded: $id"
 done`,
-    needs: ['jq, and space for the largest dump of a database.'],
+    needs: ['jq, and space for the largest dump, if the cluster has databases.'],
     note: `PostgreSQL needs its log besides its files, and some databases come back from a dump. Each comes with a script that loads it with the programs of its image, and keeps an existing database. If a load fails, fix the cause and repeat the step. To continue after errors in a dump, run \`export IGNORE_ERRORS=yes\` first.${note}`,
   };
 }
@@ -40,7 +41,7 @@ export const OTHER_NODES_NOTE =
 
 /** Keeps a server from starting without its files. It would create an empty database. */
 export function assertLoaded(node?: string): string {
-  return `dumps=$(${dumpsOn(node)}) && ! jq -r .folder <<<"$dumps" | while read -r folder; do
+  return `dumps=$(${dumpsOn(node)}) && ! { [ -z "$dumps" ] || jq -r .folder <<<"$dumps"; } | while read -r folder; do
   [ -f "parts/$folder/loaded" ] || echo "Not loaded: $folder. To start without it, or if it is loaded: touch parts/$folder/loaded"
 done | grep . || ${stop('Repeat the step that loads the databases.')}`;
 }
