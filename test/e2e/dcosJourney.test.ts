@@ -84,6 +84,8 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
   });
 
   it('exports the Marathon groups to the backup folder, and opens the export as text', async () => {
+    const [app] = dcos.groups.groups?.find(({ id }) => id === '/monitoring')?.apps ?? [];
+    Object.assign(app ?? assert.fail(), { env: { DB_PASSWORD: 'hunter2' } });
     const list = workbench.quickPickItem('Back Up Now');
     await workbench.contextMenu(VIEW, /^Backups/, 'Back Up with Options…', list);
     await workbench.pick('Mode');
@@ -98,6 +100,15 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
     await (await workbench.row(VIEW, /^Export friday/)).click();
     await workbench.page.getByText('/monitoring/prometheus').first().waitFor();
     await workbench.page.locator('.tab', { hasText: /^Export of prod .*not a backup/ }).waitFor();
+  });
+
+  it('sees the password in the export only after asking for it', async () => {
+    const editor = workbench.page.locator('.editor-instance .view-lines:visible');
+    const told = await workbench.notification('Secrets in this document are masked');
+    await editor.getByText('********').first().waitFor();
+    await workbench.screenshot('export-masked');
+    await told.getByRole('button', { name: 'Show Secrets' }).click();
+    await editor.getByText('hunter2').first().waitFor();
   });
 
   it('compares an app that changed with the export, in the diff editor', async () => {

@@ -137,6 +137,18 @@ describe('A person with a project on Upsun @repeatable', function () {
     site.upsun.faults.clear();
   });
 
+  it('is asked before a rehearsal runs cron jobs, and cancels it', async () => {
+    const crons = { invoices: { spec: '*/5 * * * *' } };
+    const app = { name: 'app', type: 'php:8.4', mounts: {}, relationships: {}, crons };
+    site.upsun.project().deployments.set('main', { webapps: { app }, workers: {}, services: {} });
+    await workbench.runCommand('Cluster Backup: Test Restore (Rehearse)…');
+    assert.match(await workbench.dialogText(), /run in the rehearsal: app\/invoices/);
+    await workbench.screenshot('upsun-rehearsal-crons');
+    await workbench.narrowScreenshot('upsun-rehearsal-crons-300');
+    await workbench.answerDialog('Cancel');
+    assert.equal(site.sent(/restore$/).length, 2);
+  });
+
   it('permanently deletes a backup on the platform', async () => {
     const row = rowOf(site.backups('staging').at(-1));
     await workbench.expand(VIEW, /^staging/);
