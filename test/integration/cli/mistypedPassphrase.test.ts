@@ -43,7 +43,7 @@ describe('A passphrase from the environment', function () {
       assert.notEqual(once.code, 0);
       assert.match(once.err + once.out, /does not open the newest encrypted backup/);
       assert.deepEqual(await at.backupFolderFiles(), before);
-      assert.equal((await create('changed', [], 'right')).code, 0);
+      assert.equal((await create('a changed one', [], 'right')).code, 0);
       assert.equal((await create('lost the old one', ['--new-passphrase'])).code, 0);
       assert.equal((await create('lost the old one')).code, 0);
     } finally {

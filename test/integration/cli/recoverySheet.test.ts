@@ -42,6 +42,14 @@ const SOURCES = ['backupFolder', 'folder', 'SFTP', 'bucket'] as const;
 const encryption = { passphrase: { secret: 'key' } };
 const portOf = (address: string) => Number(/:(\d+)\/?$/.exec(address)?.[1]);
 
+/** It ends with 4, because the new passphrase has spaces at its ends. */
+async function backUpFirst(at: CliWorkspace, ...options: string[]) {
+  const { code, out, err } = await at.run(['backup', 'prod', '--json', ...options]);
+  assert.equal(code, 4, err);
+  assert.match(err, /Remove the spaces/);
+  return outputSchemas.create.parse(JSON.parse(out)).backup;
+}
+
 describe('The recovery sheet @repeatable', function () {
   this.timeout(300_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -124,7 +132,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
       });
       const create = async () =>
         outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
-      const first = await create();
+      const first = await backUpFirst(at);
       const { out } = await at.run(['sheet']);
       assert.ok(!out.includes(PASSPHRASE.trim()));
       assert.match(out, /stored as the secret `key`/);
@@ -405,7 +413,7 @@ secrets:
       const before = await shop(old);
       assert.equal(before, 'kept\ncolour = "blue"\nhush');
       const parts = ['definitions', 'secrets', 'volumes'].flatMap((part) => ['--part', part]);
-      outputSchemas.create.parse(await at.json(['create', 'prod', ...parts]));
+      await backUpFirst(at, ...parts);
       const { out } = await at.run(['sheet']);
       await old.stop();
 
@@ -439,7 +447,7 @@ secrets:
       await ucp.install('3.2.6');
       await ucp.remove();
       await at.configure({ prod: { system: 'ucp', host: engine.host, encryption, copies } });
-      await at.json(['create', 'prod']);
+      await backUpFirst(at);
       const sums = await volumeChecksums(engine);
       const { out } = await at.run(['sheet']);
       assert.match(out, /Last rehearsal: .*can't be rehearsed here/);

@@ -57,7 +57,8 @@ describe('The day on which an intruder destroys all that the agent can reach', f
     for (const value of ['of yesterday', 'of last night']) {
       await set(value);
       const { code, err } = await machine.run(['agent', '--once']);
-      assert.equal(code, 0, err);
+      // The backup of the next second may be overdue when the run ends.
+      assert.equal(code, /scheduled for \S+ was not made/.test(err) ? 4 : 0, err);
     }
     sheet = (await machine.run(['sheet'])).out;
 
