@@ -34,6 +34,7 @@ import { readRunTimes, writeRunTimes } from './runTimes';
 import { readPlatformRecord, writePlatformRecord } from './platformRecord';
 import { backupPath, assertValidClusterName, DELETING_SUFFIX, MANIFEST_SUFFIX } from './names';
 import { readIndexFile, removeIndexFile, removeUnusedIndex, writeIndexFile } from './indexFile';
+import { restoreRecords } from './restoreRecords';
 import { KnownIds } from './knownIds';
 import { readBackupFile } from './reader';
 import { cleanUpBackupFolder } from './crashCleanup';
@@ -310,6 +311,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       read: async (cluster) => readPlatformRecord(clusterFolder(cluster)),
       write: async (cluster, backups) => writePlatformRecord(clusterFolder(cluster), backups),
     },
+    restores: restoreRecords(clusterFolder, staleMs),
     index: {
       read: async (cluster) => readIndexFile(clusterFolder(cluster)),
       write: async (cluster, bytes) => writeIndexFile(clusterFolder(cluster), bytes),

@@ -14,6 +14,9 @@ const recordSchema = z.array(
     at: z.number().optional(),
     restoredAt: z.number().optional(),
     pinned: z.boolean().optional(),
+    awaited: z
+      .object({ group: z.string().optional(), listedBefore: z.array(z.string()) })
+      .optional(),
   }),
 );
 

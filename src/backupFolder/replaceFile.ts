@@ -6,7 +6,7 @@ import { backupFolderError } from '../host/fs/errors';
 import { TEMP_SUFFIX } from './names';
 
 /** Replaces a small file of a backup folder atomically. */
-export async function replaceFile(path: string, text: string): Promise<void> {
+export async function replaceFile(path: string, text: string | Buffer): Promise<void> {
   const temp = `${path}.${newOwner().token}${TEMP_SUFFIX}`;
   try {
     await writeNewFile(temp, text);
@@ -25,7 +25,7 @@ export async function replaceFile(path: string, text: string): Promise<void> {
  */
 export async function saveRecord(
   path: string,
-  text: string,
+  text: string | Buffer,
   action: string,
   makeParent?: (folder: string) => Promise<void>,
 ): Promise<void> {

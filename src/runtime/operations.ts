@@ -1,4 +1,5 @@
-import { throwIfCancelled, toErrorInfo, type ErrorInfo } from '../core/errors';
+import { ulid } from 'ulid';
+import { throwIfCancelled } from '../core/errors';
 import { planUndecidedFolders, surveyFolders } from '../core/operations/backup/surveyFolders';
 import type { BackupChoices, HostedRef } from '../core/model/model';
 import { backUp } from '../core/operations/backup/backup';
@@ -11,9 +12,7 @@ import type { PlanOptions } from '../core/operations/restore/systemPlan';
 import { isInBackupFolder, deleteBackup } from '../core/operations/prune/deleteBackup';
 import type { CompareWithSource } from '../core/operations/restore/replaced';
 import { restore } from '../core/operations/restore/restore';
-import { withRestoreRecorded } from '../core/operations/restore/recordRestore';
-import { revertOf } from '../core/operations/restore/revert';
-import { recordRevert } from '../core/operations/restore/revertRecord';
+import { withLastRestored } from '../core/operations/restore/lastRestored';
 import type { StoredSource } from '../core/operations/storedSource';
 import { reportDamageBehind } from '../core/operations/verify/recordDamage';
 import { isDamageCode } from '../core/operations/verifySource';
@@ -277,9 +276,14 @@ export function createOperations(options: OperationsOptions) {
       }
     },
 
-    async restore({ source, decryption, ...restoreOptions }: RestoreParams, context: RunContext) {
-      const { plan } = restoreOptions;
+    async restore({ source, decryption, ...params }: RestoreParams, context: RunContext) {
+      const { plan, activityId = ulid() } = params;
       const isRehearsal = isHostedPlan(plan) && plan.rehearsedIn !== undefined;
+      const restoreOptions = {
+        ...params,
+        activityId,
+        recordId: isRehearsal ? undefined : activityId,
+      };
       const run = (
         subject: string,
         work: (deps: ClusterDependencies, c: RunContext) => Promise<RestoreResult>,
@@ -302,22 +306,14 @@ export function createOperations(options: OperationsOptions) {
           const comparison = new SourceComparison(stored, deps, c);
           const compare: CompareWithSource = async (safetyBackup) =>
             comparison.differencesFrom(await comparison.openIndex(), safetyBackup);
-          const recordWayBack = async (end: RestoreResult | ErrorInfo) => {
-            const revert = revertOf(plan, end, deps.definition.capabilities);
-            if (typeof revert === 'object') await recordRevert(revert, deps, stored, c.log);
-          };
-          const restored = await withRestoreRecorded(stored.inFolder, backupFolder, c, () =>
+          const restored = await withLastRestored(stored.inFolder, backupFolder, c, () =>
             restore(stored, deps, { ...restoreOptions, compare }, c).catch(
               async (error: unknown) => {
                 await reportDamageBehind(error, stored, c);
-                const failure = toErrorInfo(error);
-                // An unfinished restore has a record of its own, and its ways out.
-                if (failure.unfinished === undefined) await recordWayBack(failure);
                 throw error;
               },
             ),
           );
-          await recordWayBack(restored);
           if (plan.choices?.only === undefined) await continueLine(deps, stored, c.log);
           return restored;
         });

@@ -1,9 +1,9 @@
 import { type Advice, type AdvicePart, advise, nextStep } from '../core/advice';
 import type { RestoreResult } from '../core/operations/restore/preparedRestore';
 import { type AnyRestorePlan, isHostedPlan } from '../core/model/plan';
-import type { Notice } from '../core/model/sheet';
+import { applicableEntries, type Notice } from '../core/model/sheet';
 import { shellWord } from '../text/escape';
-import { attentionText, exceptionText, problemNotice } from './restoreOutcome';
+import { attentionText, exceptionText, problemNotice, shortfallTitle } from './restoreOutcome';
 
 const command = (...words: string[]): AdvicePart => ({
   text: ['cluster-backup', ...words].map(shellWord).join(' '),
@@ -13,7 +13,10 @@ const command = (...words: string[]): AdvicePart => ({
 });
 
 /** After a "no", a second run would ask nothing, or replace newer rows. */
-function correctionText({ programs = [], databases = [] }: RestoreResult): string {
+function correctionText({
+  programs = [],
+  databases = [],
+}: Pick<RestoreResult, 'programs' | 'databases'>): string {
   const answers = [...programs, ...databases.map(({ answer }) => answer)];
   return answers.some((answer) => answer?.works === 'no')
     ? 'Correct these causes, and check that your applications work. A second restore does not test that.'
@@ -36,26 +39,43 @@ function backupCommand(plan: AnyRestorePlan): AdvicePart {
   return command('backup', plan.cluster, ...target);
 }
 
-/** The verdict on a restore in a terminal, with the next step. */
+/**
+ * The verdict on a restore in a terminal, with the next step.
+ *
+ * @param back the safety backup that `--go-back` takes
+ * @param conflictAdvice names the option that replaces what was skipped
+ */
 export function restoredNotice(
   plan: AnyRestorePlan,
-  result: RestoreResult,
-  canGoBack: boolean,
+  result: Omit<RestoreResult, 'safetyBackup'> & { safetyBackup?: string | undefined },
+  back: string | undefined,
+  conflictAdvice = '',
 ): Notice {
   const { cluster } = plan;
-  const { safetyBackup, changes } = result;
+  const { safetyBackup, changes, shortfalls = [] } = result;
   const problem = problemNotice(plan, changes);
-  const first = problem ? correctionText(result) : 'Check that your applications work.';
+  const first = applicableEntries([
+    shortfalls.some(({ cause }) => cause === 'conflict') && conflictAdvice,
+    problem ? correctionText(result) : 'Check that your applications work.',
+  ]).join(' ');
   const saved = safetyBackup ? ` The previous state is in safety backup ${safetyBackup}.` : '';
   const step = nextStep(
-    canGoBack && safetyBackup
-      ? advise`${first} ${goBackAdvice(plan, safetyBackup)}`
-      : advise`${first} Then run ${backupCommand(plan)}.${saved}`,
+    back === undefined
+      ? advise`${first} Then run ${backupCommand(plan)}.${saved}`
+      : advise`${first} ${goBackAdvice(plan, back)}`,
   );
-  if (problem) return { ...problem, title: `${problem.title}.`, ...step };
-  const rest = attentionText(changes) || exceptionText(plan, 0);
+  const missing = shortfalls.length > 0 && { text: shortfalls.map(({ text }) => text).join('\n') };
+  if (problem) {
+    const title = [`${problem.title}.`, ...shortfalls.map(({ text }) => text)].join(' ');
+    return { ...problem, title, ...step };
+  }
   const id = isHostedPlan(plan) ? undefined : plan.backupId;
   const source = id === undefined ? plan.source : `backup ${id}`;
+  if (missing) {
+    const title = `${shortfallTitle(`"${cluster}"`, shortfalls)} from ${source}.`;
+    return { tone: 'warning', title, ...missing, ...step };
+  }
+  const rest = attentionText(changes) || exceptionText(plan, 0);
   const title = `Restored "${cluster}" from ${source}${rest}.`;
   return { tone: rest ? 'warning' : 'good', title, ...step };
 }

@@ -404,16 +404,26 @@ export function restoreChecksText(
     );
   const names = (title: string, list: RestoreCheck[]) =>
     list.length > 0 && `${title}: ${list.map(({ name }) => titles[name] ?? name).join(', ')}.`;
-  const isCounted = select(true, true).length > 0;
+  const compared = select(true, true);
+  const uncompared = select(true, false);
+  const matches = compared.length > 0 && uncompared.length === 0;
   const fullRestoreLines = [
-    `The cluster responds${isCounted ? ' and matches the snapshot' : ''}.`,
+    `The cluster responds${matches ? ' and matches the snapshot' : ''}.`,
+    !matches && names('As in the snapshot', compared),
     ...select(false, true).map(
       (c) => !!(c.expected || c.found) && `${titles[c.name] ?? c.name}: ${outcomeText(c)}.`,
     ),
   ];
   return applicableEntries([
     ...(changes ? [`Objects: ${statusCountsText(changes)}.`] : fullRestoreLines),
-    names('Could not be compared', select(true, false)),
+    names(
+      'Written since the restore',
+      uncompared.filter(({ isWrittenSince }) => isWrittenSince),
+    ),
+    names(
+      'Could not be compared',
+      uncompared.filter(({ isWrittenSince }) => !isWrittenSince),
+    ),
     names('Not checked', select(false, false)),
   ]).join(' ');
 }

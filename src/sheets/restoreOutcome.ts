@@ -1,6 +1,7 @@
 // What the editor and the terminal say after a restore, and about reverting it.
 import type { ChangeResult, ItemSelector } from '../core/model/model';
 import type { RestoreResult } from '../core/operations/restore/preparedRestore';
+import type { Shortfall } from '../core/operations/restore/shortfalls';
 import { hasPath } from '../core/model/changeGuards';
 import type { AnyPlan, PlanLine } from '../core/model/plan';
 import { chosenWith, countActions, isActiveChange } from '../core/model/restoreChoices';
@@ -57,6 +58,13 @@ export function exceptionText(plan: AnyPlan, maxLength = Infinity): string {
   if (ids.length === 0) return '';
   const names = truncatedListText(ids, 2);
   return `, except for ${names.length > maxLength ? counted(ids.length, 'object') : names}`;
+}
+
+/** `"prod" was not restored completely`. It is followed by the source. */
+export function shortfallTitle(cluster: string, shortfalls: readonly Shortfall[]): string {
+  return shortfalls.every(({ cause }) => cause === 'notCompared')
+    ? `Without a complete check, ${cluster} was restored`
+    : `${cluster} was not restored completely`;
 }
 
 /** A notification has room for one short sentence. */

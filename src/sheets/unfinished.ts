@@ -22,8 +22,19 @@ export function hasNothingToDo({ possible, items, changes = [] }: AnyPlan): bool
   return !possible && !isBlocked && !hasBlockedChange;
 }
 
-export const KEEP_RISK =
-  'The files may be a mix of two states. A program can fail or damage them, and a database can start empty. Later backups count as good.';
+const isOfFiles = (all: readonly UnfinishedRestore[]) => all.some(({ record }) => !record);
+
+/** What the user accepts by keeping the state as it is. */
+export function keepRisk(all: readonly UnfinishedRestore[]): string {
+  return isOfFiles(all)
+    ? 'The files may be a mix of two states. A program can fail or damage them, and a database can start empty. Later backups count as good.'
+    : 'The cluster may have a mix of two states. It is no longer reported as unfinished.';
+}
+
+/** What is kept, for a sentence. */
+export function keptThings(all: readonly UnfinishedRestore[]): string {
+  return isOfFiles(all) ? 'the files and start the programs' : 'the present state';
+}
 
 /** The editor's buttons for the ways out that exist, the usual one first. */
 export function wayButtons(all: readonly UnfinishedRestore[]): { way: Way; title: string }[] {
@@ -32,7 +43,7 @@ export function wayButtons(all: readonly UnfinishedRestore[]): { way: Way; title
   return applicableEntries<{ way: Way; title: string }>([
     stepsOf(all, 'finish').length > 0 && { way: 'finish', title: 'Finish Restore…' },
     stepsOf(all, 'back').length > 0 && { way: 'back', title: 'Go Back…' },
-    { way: 'keep', title: 'Keep Files…' },
+    { way: 'keep', title: isOfFiles(all) ? 'Keep Files…' : 'Keep State…' },
   ]);
 }
 
@@ -43,5 +54,5 @@ export function waysAdvice(all: readonly UnfinishedRestore[]): string {
     stepsOf(all, 'finish').length > 0 ? 'Finish the restore' : 'Restore this data again';
   return stepsOf(all, 'back').length > 0
     ? `${finish}, or go back to the state before it. Both show a plan first.`
-    : `${finish}, or keep the files as they are. No safety backup has an earlier state.`;
+    : `${finish}, or keep ${isOfFiles(all) ? 'the files as they are' : 'the present state'}. No safety backup has an earlier state.`;
 }

@@ -10,6 +10,7 @@ import {
   type SystemDefinition,
   type WholeAdapter,
 } from '../../src/core/ports';
+import { itemisedPlan } from '../support/itemisedPlan';
 
 /** An adapter whose backups are stored in a backup folder and restored from it. */
 type Adapter = WholeAdapter | ItemisedAdapter;
@@ -95,7 +96,8 @@ export function adapterContract(
         const open = () => Promise.resolve(Readable.from([bytes]));
         const items = isItemised(adapter)
           ? (
-              await adapter.planChanges(
+              await itemisedPlan(
+                adapter,
                 { content: report, choices: {}, payloads: {}, open },
                 context(),
               )

@@ -23,7 +23,7 @@ const STEP_TITLES = {
   dumpDatabases: 'Turn database backups on',
   finish: 'Finish the restore',
   goBack: 'Go back to the state before it',
-  keep: 'Keep the files as they are, and start their programs',
+  keep: 'Keep what is half restored as it is, and start its programs',
   notify: 'Send the notifications',
   recover: 'Recover the cluster',
   refill: 'Download lost backups from their copies',

@@ -4,9 +4,28 @@ import { defined } from '../util/defined';
 import { hostedPolicyBackup, originOf } from './hostedPolicy';
 import { isUsableFile, type PlatformBackup, type StoredBackup } from './backup';
 
+/** A platform may queue a backup for this long. */
+const AWAITED_MS = 3_600_000;
+
+function mayBeAwaited(
+  { id, group, automated, created }: HostedBackup,
+  { awaited, at = 0 }: RecordedBackup,
+): boolean {
+  if (awaited === undefined || automated === true || awaited.listedBefore.includes(id))
+    return false;
+  const isInTime = created === undefined || Date.parse(created) < at + AWAITED_MS;
+  return isInTime && (awaited.group === undefined || awaited.group === group);
+}
+
 /** Adds what the backup folder has recorded about a backup. */
 export function withRecord(backup: HostedBackup, record: readonly RecordedBackup[]): HostedBackup {
-  const { origin, at, pinned, restoredAt } = record.find(({ id }) => id === backup.id) ?? {};
+  const awaited = record.some((entry) => mayBeAwaited(backup, entry)) ? 'safety' : undefined;
+  const {
+    origin = awaited,
+    at,
+    pinned,
+    restoredAt,
+  } = record.find(({ id }) => id === backup.id) ?? {};
   const scheduledAt = origin === 'schedule' ? at : undefined;
   return { ...backup, ...defined({ origin, scheduledAt, restoredAt }), ...(pinned && { pinned }) };
 }

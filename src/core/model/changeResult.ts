@@ -16,8 +16,10 @@ export interface ChangeResult {
   needsNewPlan?: true;
   /** What was done, or why not. */
   message?: string;
-  /** What the check afterwards found: the object differs from the backup, or is not ready. */
+  /** What the check afterwards found: `difference`, `problem`, and what is harmless. */
   warning?: string;
+  /** How the object differs from the backup after the restore, or why it could not be compared. */
+  difference?: string;
   /** Why the restore is no success, although nothing was refused: it does not run, or its data is not back. */
   problem?: string;
 }

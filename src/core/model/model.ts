@@ -140,6 +140,8 @@ export type ConflictPolicy = 'skip' | 'replace' | 'rename' | 'add';
 export interface RestoreChoices {
   /** Only these objects or groups (`PlannedChange.groupKind`). Default: all. */
   only?: ItemSelector[] | undefined;
+  /** `only` names objects, so the key of a folder does not select the keys in it. */
+  isExact?: boolean | undefined;
   /** IDs of changes to skip. */
   except?: string[] | undefined;
   /** Default: the first of the plan's `conflictPolicies`, or `skip`. */

@@ -47,6 +47,8 @@ export interface PlanLine {
    * becomes the `problem` of the program's result.
    */
   breaks?: string;
+  /** The backup lacks something of what is selected, so the restore can't be complete. */
+  isLack?: boolean;
   /** The paths of objects that a whole restore keeps, although the backup lacks them. */
   keeps?: string[];
   /** Shell lines for the user to run. */
@@ -272,7 +274,7 @@ export interface HostedRestorePlan extends PlannedRestore {
 }
 
 /** Each list has paths of the contents tree. A path that ends with `/` includes everything below it. */
-export interface UndoChoices extends Pick<RestoreChoices, 'accept' | 'answers'> {
+export interface UndoChoices extends Pick<RestoreChoices, 'accept' | 'answers' | 'isExact'> {
   /** Default: everything. */
   only?: readonly string[] | undefined;
   /** If both lists match an object, the longer path decides. */

@@ -6,6 +6,7 @@ const conflictPolicy = z.enum(['skip', 'replace', 'rename', 'add']);
 
 export const choicesSchema = z.object({
   only: z.array(z.object({ kind: text, name: text })).optional(),
+  isExact: z.boolean().optional(),
   except: texts.optional(),
   conflict: conflictPolicy.optional(),
   conflicts: z.record(text, conflictPolicy).optional(),
@@ -24,7 +25,12 @@ const wayOutSchema = z.object({
   choices: choicesSchema,
 });
 /** An ordinary restore that ends an unfinished one. */
-export type WayOut = z.infer<typeof wayOutSchema>;
+export type WayOut = z.infer<typeof wayOutSchema> & {
+  /** Set if the choices are in the details of this `RecordedRestore`, which the backup's secrets open. */
+  recordId?: string;
+  /** Set for a backup on the platform. */
+  platform?: { group?: string };
+};
 
 const markSchema = z.object({
   /** As `ls` would print it for a backup of the target: `volume/node1/data`. */
@@ -86,6 +92,8 @@ export interface UnfinishedRestore {
   halfRestored: string[];
   /** The places that are filled only if they turn out to be empty. Absent if there are none. */
   unseen?: string[];
+  /** Set if it is known from the backup folder's record, instead of marks in the cluster. `objects` counts all that it writes. */
+  record?: { id: string; backup: string; objects?: number };
   /** Some of `halfRestored`. */
   progress?: RestoreRecord['progress'];
   stopped: string[];

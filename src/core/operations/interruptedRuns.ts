@@ -1,7 +1,31 @@
+import { needsWayOut } from '../model/needsWayOut';
+import { backupsNeededBy, isUnfinished } from '../model/recordedRestore';
+import type { UnfinishedRestore } from '../model/restoreRecord';
 import type { Adapter, RunContext, BackupFolderLock, ClusterDependencies } from '../ports';
 import { lockAfterScheduled } from './afterScheduled';
 import { lockIfPossible, runWithLock } from './optionalWrite';
-import { listUnfinished, resumeRestores } from './replace/resumeRestores';
+import { keepNeededBackups, pinNeededBackups } from './replace/neededBackups';
+import { listMarked, resumeRestores } from './replace/resumeRestores';
+import {
+  endRestores,
+  isOpen,
+  noteKilledRestores,
+  readRecords,
+  type RecordedCluster,
+  unfinishedInFolder,
+} from './restore/unfinishedRecords';
+
+type Cluster = RecordedCluster & { adapter: Adapter };
+
+/** Lists the restores that have stopped halfway, by the marks in the cluster and the records in the backup folder. Changes nothing. */
+export async function listUnfinished(
+  cluster: Cluster,
+  context: RunContext,
+): Promise<UnfinishedRestore[]> {
+  const marked = await listMarked(cluster, context);
+  const records = await readRecords(cluster);
+  return [...(await unfinishedInFolder(cluster, records, needsWayOut(marked), context)), ...marked];
+}
 
 /** Lists what the interrupted runs of this machine have left. */
 export async function interruptedWork(adapter: Adapter): Promise<string[]> {
@@ -20,11 +44,12 @@ export async function interruptedWork(adapter: Adapter): Promise<string[]> {
  * @returns messages about what was done
  */
 export async function finishInterrupted(
-  cluster: Pick<ClusterDependencies, 'adapter' | 'backupFolder' | 'name'>,
+  cluster: Cluster,
   context: RunContext,
   level: 'warn' | 'info' = 'warn',
 ): Promise<string[]> {
   const { adapter, name } = cluster;
+  await noteKilledRestores(cluster, context);
   const leftover = await interruptedWork(adapter);
   if (leftover.length === 0) return [];
   context.progress({ phase: 'Completing an interrupted run' });
@@ -55,23 +80,30 @@ export async function hasRestoreRecords(
   deps: ClusterDependencies,
   context: RunContext,
 ): Promise<boolean> {
-  if (deps.adapter.site === undefined) return false;
-  if ((await listUnfinished(deps, context)).length > 0) return true;
+  if ((await readRecords(deps)).some(isOpen)) return true;
+  if ((await listMarked(deps, context)).length > 0) return true;
   // An unreadable backup folder must not prevent the cleanup of the cluster.
   const backups = await deps.backupFolder.list().catch(() => []);
   return backups.some(({ manifest }) => manifest.neededBy?.includes(deps.name));
+}
+
+export interface UnfinishedEnd {
+  /** Accepts the half-restored state as it is, and releases its programs. */
+  keepsFiles?: boolean | undefined;
+  /** The IDs of the records whose way out was taken. */
+  endsRecords?: readonly string[] | undefined;
 }
 
 /**
  * Like `finishInterrupted`, but takes the lock itself. It changes nothing while another process works on the cluster.
  * It also releases what the ended restores of other machines hold without need.
  *
- * @param keepsFiles as in `resumeRestores`
+ * @param end what the user has decided about unfinished restores
  */
 export async function resumeInterrupted(
   deps: ClusterDependencies,
   context: RunContext,
-  keepsFiles = false,
+  { keepsFiles = false, endsRecords = [] }: UnfinishedEnd = {},
 ): Promise<string[]> {
   const { site } = deps.adapter;
   // The cleanup comes first, because it works also for a user who may not read the records.
@@ -81,11 +113,13 @@ export async function resumeInterrupted(
   const lock = await lockIfPossible(deps.backupFolder, deps.name, purpose, context.log);
   return runWithLock(lock, context, async (c) => {
     const done = await finishInterrupted(deps, c, 'info');
-    const released =
-      site && (await hasRestoreRecords(deps, c))
-        ? await resumeRestores(deps, site, c, keepsFiles)
-        : [];
-    return [...new Set([...done, ...released])];
+    if (!(await hasRestoreRecords(deps, c))) return done;
+    const kept = keepsFiles ? (await readRecords(deps)).filter(isUnfinished) : [];
+    const pinned = await pinNeededBackups(deps, backupsNeededBy(kept), c);
+    await endRestores(deps, ({ id }) => keepsFiles || endsRecords.includes(id), c);
+    if (site === undefined) await keepNeededBackups(deps, [], c);
+    const released = site ? await resumeRestores(deps, site, c, keepsFiles) : [];
+    return [...new Set([...done, ...pinned, ...released])];
   });
 }
 
@@ -94,19 +128,17 @@ export async function resumeInterrupted(
  * is finished first.
  */
 export async function withClusterLock<T>(
-  {
-    backupFolder,
-    name,
-    adapter,
-  }: Pick<ClusterDependencies, 'backupFolder' | 'name'> & { adapter: Adapter | undefined },
+  cluster: RecordedCluster,
   purpose: string,
   context: RunContext,
   run: (context: RunContext, lock: BackupFolderLock) => Promise<T>,
 ): Promise<T> {
+  const { backupFolder, name, adapter } = cluster;
   const take = () => lockIfPossible(backupFolder, name, purpose, context.log);
   const lock = await (purpose === 'restore' ? lockAfterScheduled(take, context) : take());
   return runWithLock(lock, context, async (c) => {
-    if (adapter !== undefined) await finishInterrupted({ adapter, backupFolder, name }, c);
+    if (adapter === undefined) await noteKilledRestores(cluster, c);
+    else await finishInterrupted({ ...cluster, adapter }, c);
     return run(c, lock);
   });
 }

@@ -1,7 +1,9 @@
 import { withRecord } from '../backups/platformBackups';
+import { toErrorInfo } from '../errors';
 import type { HostedBackup } from '../model/model';
 import type { ClusterDependencies, RunContext } from '../ports';
 import type { RecordedBackup } from '../ports/backupFolder';
+import { hostedBackupsOf } from './backupStorage';
 import { runWithLock, warnIfUnsaved } from './optionalWrite';
 
 type Cluster = Pick<ClusterDependencies, 'backupFolder' | 'name'>;
@@ -34,6 +36,38 @@ export async function recordNewBackup(
   const consequence = `Backup ${id} was made, but not recorded, so the retention may not apply to it.`;
   await warnIfUnsaved(saving, consequence, log);
   return withRecord(backup, [entry]);
+}
+
+/**
+ * Makes a safety backup on the platform. That is recorded first, because the platform goes on if this process is killed,
+ * and the backup would then count as the newest good one.
+ */
+export async function awaitingSafetyBackup(
+  deps: ClusterDependencies,
+  group: string | undefined,
+  context: RunContext,
+  make: () => Promise<HostedBackup>,
+): Promise<HostedBackup> {
+  const at = context.clock.now().getTime();
+  const id = `awaited-${at}`;
+  const consequence =
+    'If this restore is interrupted, do not restore its safety backup by mistake.';
+  const record = async () => {
+    const { backups } = await hostedBackupsOf(deps).list(deps.adapter.connections, context);
+    const awaited = { group, listedBefore: backups.map((backup) => backup.id) };
+    await updateEntry(deps, { id, at, awaited });
+  };
+  const forget = () =>
+    updateRecord(deps, (entries) => entries.filter((entry) => entry.id !== id)).catch(
+      () => undefined,
+    );
+  await warnIfUnsaved(record(), consequence, context.log);
+  const made = await make().catch(async (error: unknown) => {
+    if (toErrorInfo(error).category === 'refused') await forget();
+    throw error;
+  });
+  await forget();
+  return made;
 }
 
 /** Records a restore, so that its backup is not pruned. A failure does not fail the restore. */

@@ -141,3 +141,9 @@ export async function openHead(
   const { stream } = await openPlain(source, encryptor, decryption, withoutProgress, '');
   return stream;
 }
+
+/** Names a source so that any machine can find it again. The ID alone finds a backup of the backup folder. */
+export function sourceAddress(source: StoredSource): { backup: string; path?: string } {
+  const path = source.inFolder ? undefined : (source.backup?.path ?? source.path);
+  return { backup: manifestOf(source)?.id ?? source.name, ...(path !== undefined && { path }) };
+}

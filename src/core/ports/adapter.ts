@@ -30,7 +30,10 @@ export interface RestoreCheck {
   /** E.g. `KVS`. */
   name: string;
   expected: number;
+  /** Undefined if it could not be checked. */
   found: number | undefined;
+  /** It differs only because programs have written since the restore, so it has no `found`. */
+  isWrittenSince?: true;
 }
 
 /**
@@ -144,15 +147,42 @@ export interface WholeAdapter extends Adapter {
 /** The input for restoring single objects. */
 export interface ItemisedRequest {
   content: SnapshotReport;
+  /**
+   * Returns the backup's plain bytes from the start. Destroy a stream that is not read to its end.
+   *
+   * @param forWriting set if the bytes are written to the cluster. With `verified`, the stream ends only if they are
+   *   those that the plan has verified. With `compared`, the adapter compares what it reads with `content` itself
+   */
+  open: (forWriting?: 'verified' | 'compared') => Promise<Readable>;
   /** The repositories of an incremental backup. */
   data?: DataReader | undefined;
   /** From `listFiles` and from earlier plans of this backup. What they lack has to be read. */
   listings?: FileListings | undefined;
+  /** Those of an earlier plan that need not be repeated. */
+  cachedReads?: CachedReads | undefined;
   choices: RestoreChoices;
   /**
    * Values that the backup can't contain and the user gave, in base64, by the ID of the change. Never stored or shown.
    */
   payloads: Readonly<Record<string, string>>;
+  /** How the safety backup is encrypted. Undefined if none is made. */
+  safetyBackup?: Pick<BackupRequest, 'encryption'> | undefined;
+}
+
+/** A restore whose source is resolved. It changes nothing until its plan is applied. */
+export interface OpenedRestore {
+  /** Reads what these changes need from repositories, so that damage is found before anything is stopped or replaced. */
+  verifyData?(changes: readonly PlannedChange[], context: RunContext): Promise<void>;
+  plan(context: RunContext): Promise<ItemisedPlan>;
+}
+
+/** What the core gives a plan to write with. */
+export interface WriteAccess {
+  /** Set if the plan has `data`. */
+  replacement?: Replacement | undefined;
+  /** For `holdsWriters`. Each call makes a safety backup, which replaces that of the previous call. */
+  save?: ((standstill: Standstill) => Promise<unknown>) | undefined;
+  reportProgram?: ((answer: ProgramAnswer) => void) | undefined;
 }
 
 export interface ItemisedPlan {
@@ -174,7 +204,7 @@ export interface ItemisedPlan {
   needsNoSafetyBackup?: true;
   /** Set if the databases can't be loaded into a running server. The cluster type's own adapter then plans, and adds this line. */
   stoppedServerLine?: RestorePlanItem | undefined;
-  /** The places that the changes write. With it, `applyChanges` gets a `replacement`. */
+  /** The places that the changes write. With it, `apply` gets a `replacement`. */
   data?: PlannedData;
   /** As `RestorePlan.clusterId`. */
   clusterId?: string;
@@ -182,59 +212,33 @@ export interface ItemisedPlan {
   cachedReads?: CachedReads;
   /** Those of the request, if planning has added to them. */
   listings?: FileListings;
+  /** `apply` holds the writers of what it replaces, and only then asks for the safety backup. */
+  holdsWriters?: true;
+  /** Asks which of the running servers that this plan loads into are followed now, and which follow. */
+  findFollowers?: () => Promise<TablesByServer>;
+  /**
+   * Carries out the chosen changes, and then compares them with the cluster. Absent if the plan has a blocker that left
+   * nothing to plan.
+   *
+   * @returns the result of each chosen change, even if some failed
+   * @throws if it is cancelled or can't go on. The error's `changes` must have each change that was started
+   */
+  apply?: (access: WriteAccess, context: RunContext) => Promise<ChangeResult[]>;
 }
 
 /** An adapter of a system that is restored object by object. */
 export interface ItemisedAdapter extends Adapter {
   backup: NonNullable<Adapter['backup']>;
-  /** `applyChanges` compares what it reads with the verification's report, so the file is not hashed again. */
-  comparesContent?: true;
-  /** `applyChanges` holds the writers of what it replaces, and only then asks for the safety backup. */
-  holdsWriters?: true;
-  /** Asks which of the running servers that the last plan loads into are followed now, and which follow. */
-  findFollowers?(): Promise<TablesByServer>;
   /**
    * Lists the files that a plan will ask about, while the backup is verified. It may stop reading at any time.
    *
    * @param stream the backup's plain bytes, which may be damaged
    */
   listFiles?(stream: Readable, choices: RestoreChoices, context: RunContext): Promise<FileListings>;
-  /**
-   * @param request `open` returns the backup's plain bytes from the start; destroy a stream that is not read to its
-   *   end. `cachedReads` are those of an earlier plan that need not be repeated
-   */
-  planChanges(
-    request: ItemisedRequest & {
-      open: () => Promise<Readable>;
-      cachedReads?: CachedReads | undefined;
-      /** How the safety backup is encrypted. Undefined if none is made. */
-      safetyBackup?: Pick<BackupRequest, 'encryption'> | undefined;
-    },
+  openRestore(
+    request: ItemisedRequest,
     context: RunContext,
-  ): Promise<ItemisedPlan>;
-  /** Reads what these changes need from repositories, so that damage is found before anything is stopped or replaced. */
-  verifyData?(
-    request: ItemisedRequest & { open: () => Promise<Readable>; changes: readonly PlannedChange[] },
-    context: RunContext,
-  ): Promise<void>;
-  /**
-   * Carries out the chosen changes while the backup streams by, and compares afterwards. The stream ends only after all
-   * of it is verified, so do last what depends on everything else. A second run does what is still missing.
-   *
-   * @returns the result of each chosen change, even if some failed
-   * @throws if it is cancelled or can't go on. The error's `changes` must have each change that was started
-   */
-  applyChanges(
-    request: ItemisedRequest & {
-      stream: Readable;
-      changes: readonly PlannedChange[];
-      replacement?: Replacement | undefined;
-      /** For `holdsWriters`. Each call makes a safety backup, which replaces that of the previous call. */
-      save?: ((standstill: Standstill) => Promise<unknown>) | undefined;
-      reportProgram?: ((answer: ProgramAnswer) => void) | undefined;
-    },
-    context: RunContext,
-  ): Promise<ChangeResult[]>;
+  ): OpenedRestore | Promise<OpenedRestore>;
 }
 
 /** Whether a restore goes object by object. A system that supports both ways does so if objects were chosen. */
@@ -242,7 +246,7 @@ export function isItemised(
   adapter: Adapter,
   { only }: Pick<RestoreChoices, 'only'> = {},
 ): adapter is ItemisedAdapter {
-  return 'planChanges' in adapter && (!('planRestore' in adapter) || only !== undefined);
+  return 'openRestore' in adapter && (!('planRestore' in adapter) || only !== undefined);
 }
 
 /** Whether this system can restore backups from a backup folder. */

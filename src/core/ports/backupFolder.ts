@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import type { ErrorInfo } from '../errors';
 import type { BackupFile, HostedBackup, Manifest } from '../model/model';
+import type { ListedRestore } from '../model/recordedRestore';
 import type { MachineIdentity } from '../model/machineIdentity';
 
 /** The manifest that a writer is given. The backup folder adds the file name, size and stored checksum. */
@@ -212,6 +213,15 @@ export interface BackupFolder {
     /** Replaces the record atomically. The caller has the cluster's lock. */
     write(cluster: string, backups: readonly RecordedBackup[]): Promise<void>;
   };
+  /** The restores into each cluster. Absent at a location for copies. */
+  readonly restores?: {
+    /** Oldest first. @throws if the record is damaged */
+    list(cluster: string): Promise<ListedRestore[]>;
+    /** Replaces the list atomically, and deletes the details of those that it lacks. The caller has the cluster's lock. */
+    write(cluster: string, records: readonly ListedRestore[]): Promise<void>;
+    readDetails(cluster: string, id: string): Promise<Buffer | undefined>;
+    writeDetails(cluster: string, id: string, bytes: Buffer): Promise<void>;
+  };
   /** The file with each cluster's index. Absent at a location for copies. */
   readonly index?: {
     read(cluster: string): Promise<Buffer | undefined>;
@@ -274,6 +284,8 @@ export interface RecordedBackup {
   /** When we started it, in milliseconds since 1970. */
   at?: number | undefined;
   pinned?: boolean | undefined;
+  /** Set for a safety backup whose ID the platform has not reported. It is a new one in this group. */
+  awaited?: { group?: string | undefined; listedBefore: string[] } | undefined;
   restoredAt?: number | undefined;
 }
 

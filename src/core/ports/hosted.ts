@@ -53,6 +53,8 @@ export interface HostedBackups {
       request: HostedRestoreRequest,
       context: RunContext,
     ): Promise<HostedBackup>;
+    /** Lists the restores of a backup, newest first. The platform goes on with one whose caller was killed. */
+    list(connections: unknown, ref: HostedRef, context: RunContext): Promise<PlatformRestore[]>;
   };
   remove?: {
     plan(
@@ -86,6 +88,11 @@ export interface HostedBackups {
     /** Deletes a rehearsal's environment with its contents, and nothing else. */
     cleanUp(connections: unknown, environment: string, context: RunContext): Promise<void>;
   };
+}
+
+export interface PlatformRestore {
+  id: string;
+  state: 'running' | 'done' | 'failed';
 }
 
 /** The separate environment of a rehearsal. */

@@ -116,7 +116,7 @@ export interface DataSite {
   release(users: readonly PlaceUser[], context: RunContext): Promise<Map<string, string>>;
   /**
    * Notes before the restore which programs work. Returns a function, which is called after they were started again.
-   * Absent if the adapter's `applyChanges` checks the programs itself.
+   * Absent if the plan's `apply` checks the programs itself.
    */
   watchStarts?(data: PlannedData, context: RunContext): Promise<AskPrograms>;
 }

@@ -1,6 +1,13 @@
 import { coreErrors } from '../../core/errors';
 import { TABLES_FORMAT } from '../../core/model/dumpId';
-import { isItemised, type ItemisedAdapter, type LiveRestore } from '../../core/ports';
+import {
+  isItemised,
+  type ItemisedAdapter,
+  type ItemisedPlan,
+  type ItemisedRequest,
+  type LiveRestore,
+  type RunContext,
+} from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { truncatedListText } from '../../text/figures';
 import { isLenient } from '../load/loadLine';
@@ -11,7 +18,7 @@ import { askRunning, findFollowers } from './askFollowers';
 import { policiesOf } from './decide';
 import { ExtractStore } from './extractStore';
 import { overwrittenBy, type Selection } from '../liveEngine';
-import { planLoads, type Batch } from './planLoads';
+import { planLoads } from './planLoads';
 import { readExtracts, type ExtractTarget } from './readExtracts';
 import { choicesForSaved, Overwritten, readSavedExtracts } from './safetyBackup';
 import { selectedParts } from './selection';
@@ -51,80 +58,70 @@ export function liveAdapter(
   const store = new ExtractStore(where.state);
   const safetyStore = new ExtractStore(where.state);
   const overwritten = new Overwritten(safetyStore);
-  let batches: Batch[] = [];
-  let running: readonly LiveTarget[] = [];
-  let targetAnswers: Record<string, string> = {};
+  // The core asks the adapter for the safety backup and about the servers, so those need the plan's targets.
+  let targets: { servers: readonly LiveTarget[]; answers?: Record<string, string> } = {
+    servers: [],
+  };
+  const plan = async (
+    { open, data, listings }: ItemisedRequest,
+    context: RunContext,
+  ): Promise<ItemisedPlan> => {
+    if (together)
+      return { changes: [], items: [], stoppedServerLine: stoppedLine(`They are ${together}.`) };
+    await store.takeOver(listings);
+    const dumps = parts.map(({ dump }) => dump);
+    const search = {
+      dumps,
+      choices,
+      knownFolders: await readKnownFolders(),
+      open: isSafetyBackup ? undefined : open,
+    };
+    const found = await findTargets(adapter.connections, search, context);
+    const { servers, items = [], clusterId, renamed } = found;
+    const source = { ...where, report: content, open, data };
+    const reading = { store, openSite, isLenient: isLenient(choices) };
+    const extractsOf = (dump: string, selections: Selection[], target: ExtractTarget) =>
+      isSafetyBackup
+        ? readSavedExtracts(store, source, dump, selections)
+        : readExtracts(
+            { ...reading, target, source: { ...source, target: target.id } },
+            dump,
+            selections,
+            context,
+          );
+    const planning = { content, choices, parts, servers, renamed, isOtherCluster, extractsOf };
+    const { batches, ...loads } = await store.whileInUse(() => planLoads(planning, context));
+    const stoppedServerLine = mayStop ? stoppedLineFor(loads.items) : undefined;
+    if (stoppedServerLine) await store.deleteAll();
+    targets = found;
+    const loaded = batches.map(({ target }) => target);
+    return {
+      changes: loads.changes,
+      items: [...items, ...loads.items],
+      conflictPolicies: policiesOf(parts),
+      listings: { ...listings, ...store.listings },
+      safetyName: { label: 'tables', ending: tablesFormatInfo.ending },
+      ...(!batches.some(overwrittenBy) && { needsNoSafetyBackup: true }),
+      ...(isSafetyBackup && { choices }),
+      ...defined({ clusterId, stoppedServerLine }),
+      holdsWriters: true,
+      ...(adapter.askDatabases && { findFollowers: () => findFollowers(loaded, servers) }),
+      // The extracts have all that is loaded, and were compared with the verification's report.
+      apply: ({ save }, applying) => {
+        const loading = () => applyLoads(batches, { endMarks, overwritten, save }, applying);
+        return store
+          .whileInUse(() => safetyStore.whileInUse(loading))
+          .finally(() => Promise.all([store.deleteAll(), safetyStore.deleteAll()]));
+      },
+    };
+  };
   return {
     status: (context) => adapter.status(context),
     inventory: (context) => adapter.inventory(context),
     // A platform's servers allow no such questions.
-    ...(adapter.askDatabases && {
-      findFollowers: () =>
-        findFollowers(
-          batches.map(({ target }) => target),
-          running,
-        ),
-      askDatabases: (wanted) => askRunning(wanted, running),
-    }),
-    backup: (_, context) => overwritten.backup(targetAnswers, context),
-    holdsWriters: true,
-    // The extracts were compared with the verification's report.
-    comparesContent: true,
-    async planChanges({ open, data, listings }, context) {
-      if (together)
-        return { changes: [], items: [], stoppedServerLine: stoppedLine(`They are ${together}.`) };
-      await store.takeOver(listings);
-      const dumps = parts.map(({ dump }) => dump);
-      const search = {
-        dumps,
-        choices,
-        knownFolders: await readKnownFolders(),
-        open: isSafetyBackup ? undefined : open,
-      };
-      const {
-        servers,
-        items = [],
-        clusterId,
-        renamed,
-        answers = {},
-      } = await findTargets(adapter.connections, search, context);
-      const source = { ...where, report: content, open, data };
-      const reading = { store, openSite, isLenient: isLenient(choices) };
-      const extractsOf = (dump: string, selections: Selection[], target: ExtractTarget) =>
-        isSafetyBackup
-          ? readSavedExtracts(store, source, dump, selections)
-          : readExtracts(
-              { ...reading, target, source: { ...source, target: target.id } },
-              dump,
-              selections,
-              context,
-            );
-      const planning = { content, choices, parts, servers, renamed, isOtherCluster, extractsOf };
-      const plan = await store.whileInUse(() => planLoads(planning, context));
-      const stoppedServerLine = mayStop ? stoppedLineFor(plan.items) : undefined;
-      if (stoppedServerLine) await store.deleteAll();
-      batches = plan.batches;
-      running = servers;
-      targetAnswers = answers;
-      return {
-        changes: plan.changes,
-        items: [...items, ...plan.items],
-        conflictPolicies: policiesOf(parts),
-        listings: { ...listings, ...store.listings },
-        safetyName: { label: 'tables', ending: tablesFormatInfo.ending },
-        ...(!batches.some(overwrittenBy) && { needsNoSafetyBackup: true }),
-        ...(isSafetyBackup && { choices }),
-        ...defined({ clusterId, stoppedServerLine }),
-      };
-    },
-    applyChanges: ({ stream, save }, context) => {
-      // The extracts have all that is loaded, and a stream that reads ahead would report its own progress.
-      stream.destroy();
-      const loading = () => applyLoads(batches, { endMarks, overwritten, save }, context);
-      return store
-        .whileInUse(() => safetyStore.whileInUse(loading))
-        .finally(() => Promise.all([store.deleteAll(), safetyStore.deleteAll()]));
-    },
+    ...(adapter.askDatabases && { askDatabases: (wanted) => askRunning(wanted, targets.servers) }),
+    backup: (_, context) => overwritten.backup(targets.answers ?? {}, context),
+    openRestore: (request) => ({ plan: (context) => plan(request, context) }),
     close: () => adapter.close(),
   };
 }

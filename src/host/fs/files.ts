@@ -75,7 +75,7 @@ async function isShared(folder: string): Promise<boolean> {
 }
 
 /** Writes a new file and syncs it. The file is deleted if that fails. */
-export async function writeNewFile(path: string, text: string): Promise<void> {
+export async function writeNewFile(path: string, text: string | Buffer): Promise<void> {
   const handle = await openNewFile(path);
   try {
     await handle.writeFile(text);

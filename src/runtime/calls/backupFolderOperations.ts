@@ -24,7 +24,8 @@ import { moveBackups } from '../storage/moveBackups';
 import type { Runtime, ActivityParams } from './runtime';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { BackupFile } from '../../core/model/model';
+import { findWayBack } from '../../core/operations/restore/recordDetails';
+import type { BackupFile, Manifest } from '../../core/model/model';
 import { isUnsupportedFileCode } from '../../core/backups/otherFiles';
 import { verifyErrors } from '../../core/operations/verifySource';
 import type { IncrementalData } from '../../core/model/incrementalData';
@@ -195,6 +196,17 @@ export function createBackupFolderOperations({ record }: Runtime) {
       for (const id of missing) await backupFolder.remove(id);
       const lost = [...vanished.filter((id) => accepted.has(id)), ...missing];
       if (lost.length > 0) await backupFolder.acknowledge(cluster, lost);
+    },
+
+    /** Returns how to go back to a safety backup, from the record of its restore. */
+    async wayBack(
+      params: { backupFolder: string; manifest: Manifest; decryption: DecryptionSecrets },
+      { log }: RunContext,
+    ) {
+      const { manifest, decryption } = params;
+      const backupFolder = openBackupFolder(backupFolderOptions(params.backupFolder, log));
+      const encryptor = await loadEncryptor();
+      return findWayBack({ backupFolder, name: manifest.cluster, encryptor, decryption }, manifest);
     },
 
     /** An empty label removes it. */

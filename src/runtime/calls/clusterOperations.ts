@@ -3,21 +3,27 @@ import { listHosted } from '../../core/operations/backupStorage';
 import {
   hasRestoreRecords,
   interruptedWork,
+  listUnfinished,
   resumeInterrupted,
+  type UnfinishedEnd,
 } from '../../core/operations/interruptedRuns';
 import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/platformRetention';
 import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
 import { pinOnPlatform } from '../../core/operations/platformRecord';
-import { listUnfinished } from '../../core/operations/replace/resumeRestores';
-import type { RunContext, RetentionChange, RetentionPlan } from '../../core/ports';
+import { openRecord } from '../../core/operations/restore/recordDetails';
+import { readRecords } from '../../core/operations/restore/unfinishedRecords';
+import type {
+  DecryptionSecrets,
+  RunContext,
+  RetentionChange,
+  RetentionPlan,
+} from '../../core/ports';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import type { Runtime, ActivityParams } from './runtime';
 import { createStatusOperation } from './statusOperation';
 
-interface ResumeParams extends ActivityParams {
+interface ResumeParams extends ActivityParams, UnfinishedEnd {
   cluster: ResolvedCluster;
-  /** Accepts half-restored files as they are, and releases their programs. */
-  keepsFiles?: boolean;
   /** Does not contact the cluster unless a run of this machine was interrupted. */
   isLocalOnly?: boolean;
 }
@@ -30,7 +36,7 @@ export function createClusterOperations({ options, onCluster, asActivity }: Runt
     return p.isLocalOnly !== true && hasRestoreRecords(deps, c);
   });
   const resume = asActivity(
-    (deps, p: ResumeParams, c) => resumeInterrupted(deps, c, p.keepsFiles),
+    (deps, p: ResumeParams, c) => resumeInterrupted(deps, c, p),
     () => ({ kind: 'resume' }),
   );
   return {
@@ -65,8 +71,18 @@ export function createClusterOperations({ options, onCluster, asActivity }: Runt
     resume: async (p: ResumeParams, c: RunContext) =>
       (await hasLeftovers(p, c)) ? resume(p, c) : [],
 
-    /** Lists the restores that have left data half restored or programs stopped. */
+    /** Lists the restores that have stopped halfway, or have left programs stopped. */
     unfinished: onCluster((deps, _, c) => listUnfinished(deps, c)),
+
+    /** Returns the record of the restore with this activity's ID. It does not contact the cluster. */
+    recordedRestore: onCluster(
+      async (deps, p: { id: string; decryption?: DecryptionSecrets | undefined }) => {
+        const record = (await readRecords(deps)).find(({ id }) => id === p.id);
+        return (
+          record && openRecord({ ...deps, decryption: p.decryption ?? deps.decryption }, record)
+        );
+      },
+    ),
 
     /** Returns the status of the recovery from a lost quorum. */
     recovery: onCluster(({ adapter, definition }, _, c) => {

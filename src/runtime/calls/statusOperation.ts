@@ -1,6 +1,11 @@
+import { join } from 'node:path';
+import { restoreRecords } from '../../backupFolder/restoreRecords';
+import { STALE_MS } from '../../host/locks/heartbeat';
 import { messageOf, throwIfCancelled } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model/model';
-import { listUnfinished } from '../../core/operations/replace/resumeRestores';
+import { needsWayOut } from '../../core/model/needsWayOut';
+import { listMarked } from '../../core/operations/replace/resumeRestores';
+import { unfinishedInFolder } from '../../core/operations/restore/unfinishedRecords';
 import type { RunContext } from '../../core/ports';
 import { recordKeyId, recordStatus } from '../cluster/observations';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
@@ -35,13 +40,23 @@ export function createStatusOperation(environment: AdapterEnvironment) {
       const keyWarnings = await keyWarningsOf(p.cluster);
       const warningTexts = keyWarnings.map(({ message, next }) => `${message} ${next}`);
       const warnings = [...status.warnings, ...warningTexts];
-      if (status.health === 'noLeader') return { ...status, warnings };
-      // An account that only makes backups may not read the records. `status --deep` reports that.
-      const unfinished = await listUnfinished({ adapter }, c).catch((error: unknown) => {
-        throwIfCancelled(c.signal);
-        c.log.info(`It is not known whether a restore is unfinished: ${messageOf(error)}`);
-        return [];
-      });
+      // An account that only makes backups may not read the marks. `status --deep` reports that.
+      const marked = await (status.health === 'noLeader'
+        ? []
+        : listMarked({ adapter }, c).catch((error: unknown) => {
+            throwIfCancelled(c.signal);
+            c.log.info(`It is not known whether a restore is unfinished: ${messageOf(error)}`);
+            return [];
+          }));
+      const records = await restoreRecords((name) => join(cluster.backupFolder, name), STALE_MS)
+        .list(cluster.name)
+        .catch((error: unknown) => {
+          c.log.info(`It is not known whether a restore is unfinished: ${messageOf(error)}`);
+          return [];
+        });
+      const asking = { adapter, definition };
+      const recorded = await unfinishedInFolder(asking, records, needsWayOut(marked), c);
+      const unfinished = [...recorded, ...marked];
       return { ...status, warnings, ...(unfinished.length > 0 && { unfinished }) };
     });
 }

@@ -13,7 +13,6 @@ import type { ConsulConnections } from './connections';
 import { countClusterObjects, toInventory } from './inventory';
 import { readStatus } from './status';
 import { testSnapshotAccess } from './testAccess';
-import type { ObjectRestore } from './restore/restoreObjects';
 import type { WholeRestore } from './restore/wholeRestore';
 
 /** Creates the adapter for Consul's HTTP API. It reads the same environment variables as the Consul CLI. */
@@ -25,7 +24,6 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   readonly #clients: ConsulClient[] = [];
   #client: Promise<ConsulClient> | undefined;
   #wholeRestore: WholeRestore | undefined;
-  #objectRestore: ObjectRestore | undefined;
 
   constructor(
     private readonly cluster: ConnectedCluster,
@@ -65,11 +63,10 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   readonly checkRestored: WholeAdapter['checkRestored'] = async (request, secrets, context) =>
     (await this.#getWholeRestore()).check(request, secrets, context);
 
-  readonly planChanges: ItemisedAdapter['planChanges'] = async (request, context) =>
-    (await this.#getObjectRestore(context)).plan(request, context);
-
-  readonly applyChanges: ItemisedAdapter['applyChanges'] = async (request, context) =>
-    (await this.#getObjectRestore(context)).apply(request, context);
+  readonly openRestore: ItemisedAdapter['openRestore'] = async (request, { signal }) => {
+    const { ObjectRestore } = await import('./restore/restoreObjects');
+    return new ObjectRestore(await this.#defaultClient(signal), request);
+  };
 
   readonly close: WholeAdapter['close'] = async () => {
     const clients = this.#clients.splice(0);
@@ -82,12 +79,6 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     return (this.#wholeRestore ??= new WholeRestore((secrets, signal) =>
       this.#clientWithSecrets(secrets, signal),
     ));
-  }
-
-  /** Planning and applying share one instance, because the writes depend on the state read for the plan. */
-  async #getObjectRestore({ signal }: RunContext): Promise<ObjectRestore> {
-    const { ObjectRestore } = await import('./restore/restoreObjects');
-    return (this.#objectRestore ??= new ObjectRestore(await this.#defaultClient(signal)));
   }
 
   #defaultClient(signal?: AbortSignal): Promise<ConsulClient> {

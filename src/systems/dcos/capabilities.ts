@@ -44,6 +44,7 @@ export const dcosCapabilities: Capabilities = {
     restore: {
       plan: lazy(async () => (await import('./hosted/plans')).planDcosRestore),
       run: lazy(async () => (await import('./hosted/hostedBackups')).restoreDcosBackup),
+      list: lazy(async () => (await import('./hosted/hostedBackups')).listDcosRestores),
     },
     remove: {
       plan: lazy(async () => (await import('./hosted/plans')).planDcosDeletion),

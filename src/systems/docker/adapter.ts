@@ -31,10 +31,8 @@ import {
   abandonedPauseText,
   resumeAbandonedPauses,
 } from './data/pause/pauseRecords';
-import { applyChanges } from './restore/restoreRun';
-import { prepareData } from './restore/prepareData';
 import { listFiles } from './restore/listFiles';
-import { planChanges } from './restore/planChanges';
+import { openRestore } from './restore/openRestore';
 import { runsWithoutSwarm, wrongTypeWarnings } from './swarm/withoutSwarm';
 import { interruptedConfigs, resumeConfigs } from './restore/undo/replaceConfig';
 import { dockerSite } from './restore/places/site';
@@ -82,11 +80,8 @@ export function createDockerAdapter(
       ];
     },
     listFiles: (stream, choices, context) => listFiles(swarm, stream, choices, context),
-    planChanges: (request, context) => planChanges(swarm, request, context),
-    verifyData: (request, context) => prepareData(swarm, request, context),
+    openRestore: (request, context) => openRestore(swarm, request, context),
     ...dockerDatabaseQuestions(swarm),
-    comparesContent: true,
-    applyChanges: (request, context) => applyChanges(swarm, request, context),
     reuse: () => swarm.reuse(),
     expectRoutineCheck: () => swarm.expectRoutineCheck(),
     close: () => swarm.close(),

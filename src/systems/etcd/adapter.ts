@@ -3,7 +3,7 @@ import type { AdapterFactory, ItemisedAdapter, WholeAdapter } from '../../core/p
 import { tempFileOpener } from '../kubernetes/archive/tempFileOpener';
 import { EtcdCluster } from './api/cluster';
 import { startBackup } from './backup';
-import { keyRestore } from './keys/restoreKeys';
+import { planKeys } from './keys/restoreKeys';
 import { manualRestoreError, planSteps } from './restore/plan';
 import { readStatus } from './status';
 
@@ -29,7 +29,9 @@ export const createEtcdAdapter: AdapterFactory<WholeAdapter & ItemisedAdapter> =
     planRestore: (request, { signal }) => planSteps(cluster, request, signal),
     restore: () => Promise.reject(manualRestoreError()),
     checkRestored: () => Promise.reject(manualRestoreError()),
-    ...keyRestore(cluster, tempFileOpener(folders)),
+    openRestore: (request) => ({
+      plan: (context) => planKeys(cluster, tempFileOpener(folders), request, context),
+    }),
     close() {
       cluster.close();
       return Promise.resolve();

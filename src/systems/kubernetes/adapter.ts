@@ -1,16 +1,16 @@
 import { throwIfCancelled } from '../../core/errors';
-import type { AdapterFactory } from '../../core/ports';
+import type { AdapterFactory, ItemisedAdapter } from '../../core/ports';
 import { startBackup } from './backup/backup';
 import { kubernetesDatabaseQuestions } from './backup/surveyDatabases';
 import { testAccess } from './backup/testAccess';
 import { setupOptions } from './connection/setupOptions';
 import { openConnections } from './openConnections';
 import { interruptedWork, resumeWork } from './data/dataRun';
-import { objectRestore } from './restore/restore';
+import { openRestore } from './restore/restore';
 import { readStatus } from './status';
 import { dataSite } from './data/site/site';
 
-export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) => {
+export const createKubernetesAdapter: AdapterFactory<ItemisedAdapter> = (cluster, env, folders) => {
   const connections = openConnections(cluster, env, folders);
   const { settings } = connections;
   return {
@@ -24,7 +24,7 @@ export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) =
     interrupted: () => interruptedWork(connections),
     resume: (context) => resumeWork(connections, context),
     ...kubernetesDatabaseQuestions(connections),
-    ...objectRestore(connections, folders.loadFormats),
+    openRestore: (request) => openRestore(connections, folders.loadFormats, request),
     // Plans compare single objects, so they need no counts.
     inventory: ({ signal }) =>
       new Promise((resolve) => {

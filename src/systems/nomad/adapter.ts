@@ -3,7 +3,7 @@ import type { Environment } from '../shared/http/settings';
 import { NomadClient } from './api/client';
 import { startBackup, testSnapshotAccess } from './backup';
 import { readInventory } from './inventory';
-import { planObjects, restoreObjects } from './objects/restoreObjects';
+import { planObjects } from './objects/restoreObjects';
 import { checkRestored } from './restore/check';
 import { type BeforeRestore, planWholeRestore } from './restore/plan';
 import { sendRestore } from './restore/send';
@@ -61,11 +61,9 @@ class NomadAdapter implements WholeAdapter, ItemisedAdapter {
     return checkRestored(client, content, this.#before, context).finally(() => client.close());
   };
 
-  readonly planChanges: ItemisedAdapter['planChanges'] = async (request, context) =>
-    planObjects(await this.#client(), request, context);
-
-  readonly applyChanges: ItemisedAdapter['applyChanges'] = async (request, context) =>
-    restoreObjects(await this.#client(), request, context);
+  readonly openRestore: ItemisedAdapter['openRestore'] = (request) => ({
+    plan: async (context) => planObjects(await this.#client(), request, context),
+  });
 
   readonly backup: WholeAdapter['backup'] = async (request, context) =>
     startBackup(await this.#client(), request, context);

@@ -47,10 +47,10 @@ export const createUpsunAdapter = (
       ),
     listFiles: async (stream, choices) =>
       (await import('./load/chosenPaths')).listChosenPaths(stream, choices),
-    planChanges: async (request, context) =>
-      (await import('./load/planChanges')).planExportRestore(upsun, request, context),
-    applyChanges: async (request, context) =>
-      (await import('./load/applyChanges')).applyExportChanges(upsun, request, context),
+    openRestore: (request) => ({
+      plan: async (context) =>
+        (await import('./load/planChanges')).planExportRestore(upsun, request, context),
+    }),
     status: (context) => readUpsunStatus(upsun, context),
     testAccess: (mode, context) => testUpsunAccess(upsun, mode, context),
     inventory: (context) => readUpsunInventory(upsun, context),

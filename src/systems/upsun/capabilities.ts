@@ -60,6 +60,7 @@ export const upsunCapabilities: Capabilities = {
     restore: {
       plan: lazy(async () => (await import('./restore/restore')).planUpsunRestore),
       run: lazy(async () => (await import('./restore/restore')).restoreUpsunBackup),
+      list: lazy(async () => (await import('./hosted/listBackups')).listUpsunRestores),
     },
     remove: {
       plan: lazy(async () => (await import('./hosted/deleteBackup')).planUpsunRemove),

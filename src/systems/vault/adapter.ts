@@ -1,17 +1,20 @@
-import type { ConnectedCluster, WholeAdapter } from '../../core/ports';
+import type { ConnectedCluster, ItemisedAdapter, WholeAdapter } from '../../core/ports';
 import type { Environment } from '../shared/http/settings';
 import { VaultCluster } from './api/cluster';
 import { startBackup, testSnapshotAccess } from './backup';
 import { wholeRestore } from './restore/wholeRestore';
-import { secretRestorer } from './secrets/restoreSecrets';
+import { planSecrets } from './secrets/restoreSecrets';
 import { readStatus } from './status';
 
 /** Creates the adapter for the HTTP API of Vault or OpenBao. Its `connections` are the `VaultCluster`. */
-export function createVaultAdapter(connected: ConnectedCluster, env: Environment): WholeAdapter {
+export function createVaultAdapter(
+  connected: ConnectedCluster,
+  env: Environment,
+): WholeAdapter & ItemisedAdapter {
   const cluster = new VaultCluster(connected, env);
   return {
     connections: cluster,
-    ...secretRestorer(cluster, env),
+    openRestore: (request) => ({ plan: (context) => planSecrets(cluster, env, request, context) }),
     status: ({ signal }) => readStatus(cluster, signal),
     testAccess: (_mode, { signal }) => testSnapshotAccess(cluster, signal),
     backup: (request, context) => startBackup(cluster, request, context),

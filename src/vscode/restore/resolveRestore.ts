@@ -8,9 +8,10 @@ import { isRemote, splitAddress } from '../../core/copies/copyAddress';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import { unfinishedText } from '../../core/operations/replace/unfinishedText';
 import type { UnfinishedRestore, WayOut } from '../../core/model/restoreRecord';
+import type { UnfinishedEnd } from '../../core/operations/interruptedRuns';
 import { needsWayOut } from '../../core/model/needsWayOut';
 import { endUnfinishedRestore } from '../../flows/restore/endUnfinishedRestore';
-import { KEEP_RISK, wayButtons } from '../../sheets/unfinished';
+import { keepRisk, keptThings, wayButtons } from '../../sheets/unfinished';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import { dismiss } from '../ui/dismissal';
@@ -48,8 +49,8 @@ export async function resolveRestore(
   };
   const way = argument?.way ?? (await chooseWay(entry, await unfinished()));
   const done: string[] = [];
-  const cleanUp = async (keepsFiles: boolean) => {
-    const params = { cluster, keepsFiles };
+  const cleanUp = async (end: UnfinishedEnd) => {
+    const params = { cluster, ...end };
     done.push(...(await runOperation(services, entry, `Clean up ${name}`, 'resume', params)));
   };
   const restore = async (step: WayOut) => {
@@ -101,10 +102,8 @@ async function confirmKeeping(
   all: readonly UnfinishedRestore[],
 ): Promise<void> {
   const mayBeRunning = all.some((restore) => restore.mayBeRunning);
-  const risks = [KEEP_RISK, mayBeRunning && 'The restore may still be running.'];
-  const dialog = fitDialog(`Keep the files and start the programs of "${name}"?`, risks, [
-    unfinishedText(all),
-  ]);
+  const risks = [keepRisk(all), mayBeRunning && 'The restore may still be running.'];
+  const dialog = fitDialog(`Keep ${keptThings(all)} of "${name}"?`, risks, [unfinishedText(all)]);
   await ui.confirm({ ...dialog, accept: 'Keep Files' });
 }
 

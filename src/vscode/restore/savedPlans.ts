@@ -1,7 +1,7 @@
 // What is needed to show a plan's page again after a reload. It has names and choices, but no values or secrets.
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import type * as vscode from 'vscode';
-import type { AnyPlan, PlannedChange } from '../../core/model/plan';
+import { withoutValues } from '../../core/model/storedPlan';
 import type { ShownPlan } from '../../runtime/messages/planMessages';
 import type { ChosenSource } from './chosenSource';
 
@@ -82,20 +82,4 @@ async function keyOf({ secrets }: PlanStorage): Promise<Buffer> {
   const key = randomBytes(32);
   await secrets.store(KEY_NAME, key.toString('base64'));
   return key;
-}
-
-function withoutObjectValues(change: PlannedChange): PlannedChange {
-  const copy = { ...change };
-  if ('conflict' in copy) delete copy.conflict;
-  if ('patched' in copy) delete copy.patched;
-  return copy;
-}
-
-/** Leaves out the objects that stay unchanged, the versions of conflicts, and the caches. */
-function withoutValues(plan: AnyPlan): AnyPlan {
-  const changes = plan.changes
-    ?.filter(({ chosen, action }) => chosen && action !== 'leave')
-    .map(withoutObjectValues);
-  const caches = { listings: undefined, cachedReads: undefined, countedRows: undefined };
-  return { ...plan, ...caches, changes } as AnyPlan;
 }

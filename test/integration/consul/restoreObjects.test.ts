@@ -17,6 +17,7 @@ import {
   type TestFolders,
 } from '../operations/support';
 import { expectStored } from '../../support/expectResult';
+import { itemisedPlan } from '../../support/itemisedPlan';
 
 const INTENTION = { SourceName: 'web', DestinationName: 'db', Action: 'deny' };
 const EMPTY_SETTINGS = { local_request_timeout_ms: 0, tracing: false, prefix: '', tags: [] };
@@ -167,9 +168,9 @@ describe('Single objects of a Consul backup', function () {
     const run = coreContext();
     const request = { content: {} as SnapshotReport, choices: only(id), payloads: {} };
     const open = () => Promise.resolve(createReadStream(backup.path));
-    const { changes } = await adapter.planChanges({ ...request, open }, run);
+    const { apply } = await itemisedPlan(adapter, { ...request, open }, run);
     await write();
-    const results = await adapter.applyChanges({ ...request, stream: await open(), changes }, run);
+    const results = await apply();
     await adapter.close();
     assert.equal(results[0]?.result, 'failed');
     assert.match(results[0].message ?? '', /was changed after the plan/);
@@ -200,10 +201,14 @@ describe('Single objects of a Consul backup', function () {
     const open = () => Promise.resolve(createReadStream(backup.path));
     const choices = only('kv/app/a');
     const request = { content: {} as SnapshotReport, choices, payloads: {}, open };
-    const planning = adapter.planChanges(request, coreContext());
+    const planning = itemisedPlan(adapter, request, coreContext());
     await assert.rejects(planning, { code: 'consul.denied' });
     await put('/v1/kv/app/b', 'changed');
-    const readOnly = adapter.planChanges({ ...request, choices: only('kv/app/b') }, coreContext());
+    const readOnly = itemisedPlan(
+      adapter,
+      { ...request, choices: only('kv/app/b') },
+      coreContext(),
+    );
     await assert.rejects(readOnly, { code: 'consul.denied', message: /write the key "app\/b"/ });
     await put('/v1/kv/app/b', 'two');
     await adapter.close();

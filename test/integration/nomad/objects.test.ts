@@ -10,6 +10,7 @@ import { type RunningNomad, sharedNomad } from '../../programs/nomad/server';
 import type { SiteBackup } from '../../support/clusterSite';
 import { NomadSite } from './support/nomadSite';
 import { purgeJob } from './support/wholeCluster';
+import { itemisedPlan } from '../../support/itemisedPlan';
 
 const SUBMISSION = {
   Format: 'hcl2',
@@ -232,18 +233,16 @@ describe('Nomad: single objects', function () {
   it('overwrites nothing that was changed after the plan, even at the last moment', async () => {
     await setAll('hush-planned', 3, 'write');
     const planned = await plan(RESTORABLE);
-    await setAll('hush-later', 4, 'deny');
-    const later = await readAll();
-    await assert.rejects(restore(planned), { code: 'core.planChanged' });
-    const { content, choices = {}, changes = [] } = planned;
-    const results = await site.withDependencies(({ adapter }) => {
+    const { content, choices = {} } = planned;
+    const { results, later } = await site.withDependencies(async ({ adapter }) => {
       assert.ok(isItemised(adapter, choices));
-      const stream = createReadStream(backup.path);
-      return adapter.applyChanges(
-        { content, choices, changes, stream, payloads: {} },
-        site.context(),
-      );
+      const open = () => Promise.resolve(createReadStream(backup.path));
+      const request = { content, choices, open, payloads: {} };
+      const { apply } = await itemisedPlan(adapter, request, site.context());
+      await setAll('hush-later', 4, 'deny');
+      return { later: await readAll(), results: await apply() };
     });
+    await assert.rejects(restore(planned), { code: 'core.planChanged' });
     assert.deepEqual(
       results.map(({ message }) => message),
       Array(RESTORABLE.length).fill('not restored, because it was changed after the plan was made'),

@@ -185,7 +185,11 @@ export const platform: SystemDefinition = {
       title: 'On the platform',
       list: notCalled,
       create: notCalled,
-      restore: { plan: notCalled, run: notCalled },
+      restore: {
+        list: () => Promise.resolve([]),
+        plan: notCalled,
+        run: notCalled,
+      },
       remove: { plan: notCalled, run: notCalled },
       group: 'Environment',
       covers: 'One environment.',

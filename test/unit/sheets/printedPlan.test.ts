@@ -100,13 +100,13 @@ describe('A large plan in a terminal', () => {
     const programs = [{ id, works: 'no' as const, text: 'Unhealthy.' }];
     const results = [{ id, result: 'left' as const, problem: 'Unhealthy.' }];
     const result = { changes: results, programs } as Parameters<typeof restoredNotice>[1];
-    assert.match(JSON.stringify(restoredNotice(plan, result, false)), /does not test that/);
+    assert.match(JSON.stringify(restoredNotice(plan, result, undefined)), /does not test that/);
   });
 
   it('has a result that advises a backup of the environment that was restored into', () => {
     const questions = [{ answer: 'target', title: 'Environment', value: 'staging' }];
     const line: PlanLine = { severity: 'info', code: 'upsun.target', title: 'Target', questions };
-    const notice = restoredNotice({ ...plan, items: [line] }, { checks: [] }, false);
+    const notice = restoredNotice({ ...plan, items: [line] }, { checks: [] }, undefined);
     assert.match(JSON.stringify(notice), /cluster-backup backup \S+ --on staging/);
   });
 

@@ -6,7 +6,7 @@ import type { UnfinishedRestore } from '../../../core/model/restoreRecord';
 import { needsWayOut } from '../../../core/model/needsWayOut';
 import { endUnfinishedRestore } from '../../../flows/restore/endUnfinishedRestore';
 import type { Way } from '../../../runtime/messages/planMessages';
-import { KEEP_RISK } from '../../../sheets/unfinished';
+import { keepRisk, keptThings } from '../../../sheets/unfinished';
 import type { Cli, WithCli } from '../../cli';
 import { requireCluster } from '../../configuration';
 import { copyNewBackups } from '../../copyNewBackups';
@@ -53,10 +53,9 @@ export function withResumeOptions(command: Command): Command {
       ),
     )
     .addOption(
-      new Option(
-        '--keep',
-        'keep half-restored files as they are, and start their programs',
-      ).conflicts(['finish', 'goBack']),
+      new Option('--keep', 'keep what is half restored as it is, and start its programs').conflicts(
+        ['finish', 'goBack'],
+      ),
     )
     .option('--dry-run', 'show what is unfinished, or the plan, then exit')
     .option('--yes', 'do not ask for confirmation')
@@ -87,11 +86,10 @@ export async function resume(cli: Cli, name: string, options: ResumeOptions): Pr
     const { found, left } = await endUnfinishedRestore(
       {
         unfinished: () => operations.unfinished({ cluster }, context),
-        cleanUp: async (keepsFiles) => {
-          const done = await operations.resume({ cluster, keepsFiles }, context);
+        cleanUp: async (end) => {
+          const done = await operations.resume({ cluster, ...end }, context);
           document.done.push(...done);
           out.text(done.map((line) => `${line}\n`).join(''));
-          if (keepsFiles) out.text('The files were kept as they are.\n');
         },
         restore: (step, steps) => {
           document.restores = restores.documents;
@@ -100,8 +98,8 @@ export async function resume(cli: Cli, name: string, options: ResumeOptions): Pr
       },
       {
         confirmKeeping: (all) => {
-          if (yes && needsWayOut(all)) out.alert(KEEP_RISK);
-          const question = `${unfinishedText(all)} ${KEEP_RISK} Type the cluster's name to keep the files and start the programs: `;
+          if (yes && needsWayOut(all)) out.alert(keepRisk(all));
+          const question = `${unfinishedText(all)} ${keepRisk(all)} Type the cluster's name to keep ${keptThings(all)}: `;
           return confirmByTyping(cli, yes, question, name);
         },
         warn: (text) => out.alert(text),
@@ -109,8 +107,12 @@ export async function resume(cli: Cli, name: string, options: ResumeOptions): Pr
       { way, dryRun },
     );
     document.unfinished = left;
+    if (keep && !dryRun && found.length > 0) {
+      const hasFiles = found.some(({ record }) => record === undefined);
+      out.text(hasFiles ? 'The files were kept as they are.\n' : 'The present state was kept.\n');
+    }
     if (needsWayOut(found)) {
-      if (keep && dryRun) out.alert(KEEP_RISK);
+      if (keep && dryRun) out.alert(keepRisk(found));
       if (way !== undefined && !keep) document.restores ??= [];
     } else if (way !== undefined && !keep) {
       out.alert(

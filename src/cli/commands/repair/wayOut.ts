@@ -6,6 +6,8 @@ import { withEarlierSecrets } from '../../../runtime/secrets/earlierSecrets';
 import { STDIN } from '../../../runtime/storage/stdinSource';
 import { coreErrors, throwIfCancelled, toErrorInfo, unlessCancelled } from '../../../core/errors';
 import type { WayOut } from '../../../core/model/restoreRecord';
+import type { DecryptionSecrets } from '../../../core/ports';
+import { recordedWay } from '../../../flows/restore/endUnfinishedRestore';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { tryFindBackup, listedBackup } from '../../lookup/folderBackups';
@@ -18,6 +20,7 @@ import {
   sourceDocument,
 } from '../../lookup/source';
 import { readSecretValues, type SecretValueOptions } from '../../options/secretValues';
+import { throwUnreadRecord, undoRestore, warnOfStaying } from '../restore/goBack';
 import { runRestore, type RestoreOptions } from '../restore/runRestore';
 import { actionCommand } from '../../terminal/programCall';
 
@@ -39,42 +42,71 @@ export class WayOutRestores {
 
   async run(step: WayOut, steps: readonly WayOut[]): Promise<void> {
     const { cli, cluster, options } = this;
-    const { patch: file, dryRun, yes, passphraseEnv, privateKey } = options;
-    if (file !== undefined && !steps.some(({ choices }) => choices.patch)) {
-      throw cliErrors.usage({
-        message: 'The record of the unfinished restore has no patches for this way out.',
-        next: `Remove --patch, or use "${actionCommand('restore')}" with --patch and --conflict replace.`,
-      });
-    }
+    const { patch: file, dryRun, yes } = options;
+    const mayHavePatch = ({ choices, recordId }: WayOut) => choices.patch ?? recordId;
+    if (file !== undefined && !steps.some(mayHavePatch)) throw noPatchesError();
     this.#payloads ??= await readSecretValues(cli, options, { canAsk: !dryRun && !yes });
     if (steps.length > 1) cli.out.note(`Restore ${steps.indexOf(step) + 1} of ${steps.length}:`);
-    const source = await findSource(cli, cluster.connected.name, step);
-    const given = await resolveSourceDecryption(cli, source, options);
-    // The options open the backup, but its safety backup may have the cluster's own encryption.
-    const hasOptions = passphraseEnv !== undefined || privateKey !== undefined;
-    const decryption = hasOptions ? withEarlierSecrets(given, cluster.decryption) : given;
-    const request = {
-      target: { source: source.ref, cluster, decryption, payloads: this.#payloads },
-      document: { source: sourceDocument(source) },
-      step: { report: (document: object) => this.documents.push(document) },
-    };
+    const to = cluster.connected.name;
+    const source = step.platform ? undefined : await findSource(cli, to, step);
+    const decryption = source ? await this.#decryptionFor(source) : cluster.decryption;
+    const report = (document: object) => void this.documents.push(document);
+    const way = await this.#openWay(step, decryption);
+    if ('by' in way) warnOfStaying(cli, way);
+    if ('by' in way && way.by === 'undo')
+      return undoRestore(cli, way, { ...options, to }, { decryption, report });
+
+    const recorded = way.choices ?? {};
+    if (file !== undefined && steps.length === 1 && !recorded.patch) throw noPatchesError();
     const choices = {
-      ...step.choices,
-      ...(step.choices.patch && { patch: { ...step.choices.patch, file } }),
-      accept: [...(step.choices.accept ?? []), ...(options.accept ?? [])],
-      answers: { ...step.choices.answers, ...Object.fromEntries(options.answer ?? []) },
+      ...recorded,
+      ...(recorded.patch && { patch: { ...recorded.patch, file } }),
+      accept: [...(recorded.accept ?? []), ...(options.accept ?? [])],
+      answers: { ...recorded.answers, ...Object.fromEntries(options.answer ?? []) },
+    };
+    const ref = source?.ref ?? { kind: 'hosted' as const, id: step.backup, ...step.platform };
+    const request = {
+      target: { source: ref, cluster, decryption, payloads: this.#payloads },
+      ...(source && { document: { source: sourceDocument(source) } }),
+      step: { report },
     };
     try {
-      this.#remember(await runRestore(cli, request, options, choices));
+      const result = await runRestore(cli, request, options, choices);
+      if (source) this.#remember(result);
     } catch (error) {
-      this.#remember(toErrorInfo(error));
+      if (source) this.#remember(toErrorInfo(error));
       throw error;
     }
+  }
+
+  async #decryptionFor(source: ResolvedSource): Promise<DecryptionSecrets> {
+    const { cli, cluster, options } = this;
+    const given = await resolveSourceDecryption(cli, source, options);
+    // The options open the backup, but its safety backup may have the cluster's own encryption.
+    const hasOptions = options.passphraseEnv !== undefined || options.privateKey !== undefined;
+    return hasOptions ? withEarlierSecrets(given, cluster.decryption) : given;
+  }
+
+  async #openWay(step: WayOut, given: DecryptionSecrets) {
+    const { cli, cluster } = this;
+    if (step.recordId === undefined) return step;
+    const operations = await cli.operations();
+    const decryption = withEarlierSecrets(given, cluster.decryption);
+    const params = { cluster, id: step.recordId, decryption };
+    const opened = await operations.recordedRestore(params, cli.context);
+    return recordedWay(step, opened) ?? throwUnreadRecord(step.backup);
   }
 
   #remember({ safetyBackup }: { safetyBackup?: string | undefined } = {}): void {
     if (safetyBackup !== undefined) this.safetyBackups.push(safetyBackup);
   }
+}
+
+function noPatchesError(): Error {
+  return cliErrors.usage({
+    message: 'The record of the unfinished restore has no patches for this way out.',
+    next: `Remove --patch, or use "${actionCommand('restore')}" with --patch and --conflict replace.`,
+  });
 }
 
 /** The path may be that of another machine, while this one has the backup in its backup folder or at a location. */

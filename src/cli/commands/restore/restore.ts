@@ -5,7 +5,6 @@ import type { SystemDefinition } from '../../../core/ports';
 import { STDIN } from '../../../runtime/storage/stdinSource';
 import { toErrorInfo } from '../../../core/errors';
 import { rememberKeys } from '../../../core/operations/restore/rememberKeys';
-import { NOW } from '../../../core/operations/undo/undoResult';
 import { isHostedByDefault } from '../../../core/backups/hostedPolicy';
 import {
   givenAnswerFlags,
@@ -37,7 +36,7 @@ import {
 import { GROUP_HELP, PLATFORM_HELP } from '../onPlatform';
 import { lookOnPlatforms, type SourceOptions } from './platformSource';
 import { restoreHostedBackup, runRestore, type RestoreOptions } from './runRestore';
-import { recordedRevert } from './goBack';
+import { recordedRevert, undoRestore, warnOfStaying } from './goBack';
 import { BackupArgument } from '../../options/atOption';
 import { programCall } from '../../terminal/programCall';
 
@@ -134,13 +133,12 @@ async function restore(cli: Cli, typed: string, options: Options & GlobalOptions
   const secretValues = await readSecretValues(cli, options, { canAsk });
   const source = await resolveSource(cli, text);
   const decryption = await resolveSourceDecryption(cli, source, options);
-  const revert = options.goBack ? await recordedRevert(cli, source, decryption) : undefined;
-  if (revert?.paths) {
-    const { runUndo } = await import('../undo/undo');
-    const all = { ...options, only: revert.paths };
-    await runUndo(cli, [text, NOW], all, { decryption });
-    return;
-  }
+  const revert = options.goBack
+    ? await recordedRevert(cli, source, config.backupFolder, decryption)
+    : undefined;
+  if (revert) warnOfStaying(cli, revert);
+  if (revert?.by === 'undo')
+    return undoRestore(cli, { ...revert, safetyBackup: text }, options, { decryption });
   const choices = { ...revert?.choices, ...toRestoreChoices(options) };
   if (choices.only && context.askKey) context.askKey = rememberKeys(context.askKey);
   const target = {

@@ -11,19 +11,18 @@ import { isLiveLoad } from '../../../core/model/changeGuards';
 import { type AnyRestorePlan, isHostedPlan } from '../../../core/model/plan';
 import { manualLine } from '../../../core/model/planLines';
 import type { DecryptionSecrets } from '../../../core/ports';
-import { chosenWith, countActions } from '../../../core/model/restoreChoices';
+import { chosenWith } from '../../../core/model/restoreChoices';
 import {
   confirmAndRestore,
   withoutClusterReads,
   type RestoreDialog,
 } from '../../../flows/restore/confirmAndRestore';
-import { hostedProblems } from '../../../sheets/hosted';
 import { lostNodeConflicts } from '../../../sheets/lostNodeConflicts';
 import { isAlreadyRestored, notWorkingLines } from '../../../sheets/restore';
 import { statusCountsText } from '../../../sheets/restoreChanges';
 import { hasNothingToDo } from '../../../sheets/unfinished';
 import { shellWord } from '../../../text/escape';
-import { counted, truncatedListText } from '../../../text/figures';
+import { truncatedListText } from '../../../text/figures';
 import { UNFINISHED_RESTORE_CODE } from '../../../core/operations/replace/waysOut';
 import type { Cli } from '../../cli';
 import { hostedRefOf, type FoundHosted } from '../../lookup/hostedBackups';
@@ -46,6 +45,7 @@ import { writtenId } from '../../../sheets/planAnswer';
 import { planForms } from '../../../sheets/printedPlan';
 import { resultForms } from '../../../sheets/printedResult';
 import { revertOf } from '../../../core/operations/restore/revert';
+import { plannedShortfalls, undecidedConflicts } from '../../../core/operations/restore/shortfalls';
 import { goBackAdvice, restoredNotice } from '../../../sheets/afterRestore';
 
 /** The options that all restores have. */
@@ -114,7 +114,7 @@ async function restoreAndPrint(
   const system = await cli.services.system(plan.system);
   // The safety backup of a way out has half-restored files.
   const revertAfter = (ended: RestoreResult | ErrorInfo) =>
-    step ? undefined : system && revertOf(plan, ended, system.capabilities);
+    step && !('revert' in ended) ? undefined : system && revertOf(plan, ended, system.capabilities);
   if ('error' in end) {
     const failure = toErrorInfo(end.error);
     const { changes, message, unfinished } = failure;
@@ -135,11 +135,13 @@ async function restoreAndPrint(
   report(cli, request, plan, { restored: true, ...result });
   out.text('\n');
   const revert = revertAfter(result);
-  const verdict = restoredNotice(plan, result, typeof revert === 'object');
+  const back = typeof revert === 'object' ? revert.safetyBackup : undefined;
+  // The safety backup of a way out does not have the previous state.
+  const shown = step ? { ...result, safetyBackup: undefined } : result;
+  const verdict = restoredNotice(plan, shown, back, replaceAdvice(plan, step !== undefined));
   out.fitted(resultForms(plan, result, verdict, system?.countTitles));
-  if (result.changes?.some(({ problem }) => problem)) cli.outcome.exit = EXIT.incomplete;
-  if (!step) warnOfSkippedObjects(cli, plan);
-  for (const problem of result.hosted ? hostedProblems(result.hosted) : []) out.warn(problem);
+  const isIncomplete = result.shortfalls ?? result.changes?.some(({ problem }) => problem);
+  if (isIncomplete) cli.outcome.exit = EXIT.incomplete;
   return result;
 }
 
@@ -210,10 +212,13 @@ async function planAndPrint(
   report(cli, request, plan, { restored: false });
   if (dryRun && manualLine(plan.items)) return undefined;
   assertNotManual(plan);
-  if (!dryRun && notWorkingLines(plan).length > 0) cli.outcome.exit = EXIT.incomplete;
+  // A second run must not look better than the first.
+  const isLacking = plannedShortfalls(plan).some(({ cause }) => cause === 'lacking');
+  if (!dryRun && (isLacking || notWorkingLines(plan).length > 0))
+    cli.outcome.exit = EXIT.incomplete;
   if (step && hasNothingToDo(plan)) return undefined;
   withAcceptingCommand(argv, plan, decided, () => {
-    if (!isAlreadyRestored(plan)) assertRestorePossible(plan);
+    if (!isAlreadyRestored(plan) && !keepsAllByChoice(plan)) assertRestorePossible(plan);
     assertNoneChosen(plan, ['cannot'], waysOutIn(plan.items) ?? EXCEPT_ADVICE);
   });
   const hasOffers = plan.items.some(({ instead }) => instead);
@@ -236,32 +241,15 @@ function withoutRepeated(result: ChangeResult, error: string): ChangeResult {
 const EXCEPT_ADVICE =
   'The plan shows the reason for each object. Resolve it, or leave the object out with --except.';
 
-function replaceAdvice({ changes }: AnyRestorePlan): string {
+function replaceAdvice({ changes }: AnyRestorePlan, isStep = false): string {
+  if (isStep)
+    return 'To overwrite what differs, and lose its newer data, restore it with --conflict replace.';
   const lost = lostNodeConflicts(changes);
   if (!lost) return 'To overwrite what differs, and lose its newer data, add --conflict replace.';
   if (lost.ids.length === 0)
     return 'Nodes that were not lost keep their newer data. To overwrite one object, add --conflict PATH=replace.';
   const options = lost.ids.map((id) => `--conflict ${shellWord(`${id}=replace`)}`).join(' ');
   return `The backup's data is not yet on ${lost.nodes}. To overwrite what differs there, and lose its newer data, add ${options}.`;
-}
-
-/** Warns about chosen objects that were not restored. */
-function warnOfSkippedObjects(cli: Cli, plan: AnyRestorePlan): void {
-  const { changes = [] } = plan;
-  const { conflict, cannot } = countActions(changes);
-  if (conflict > 0) {
-    const ids = changes.flatMap(({ id, chosen, action }) =>
-      chosen && action === 'conflict' ? id : [],
-    );
-    cli.out.warn(
-      `Not restored because of a conflict: ${counted(conflict, 'object')} (${truncatedListText(ids, 5)}). ${replaceAdvice(plan)}`,
-    );
-  }
-  if (cannot > 0) {
-    cli.out.warn(
-      `Not restored because of a blocker: ${counted(cannot, 'object')}. For the reason, see the plan.`,
-    );
-  }
 }
 
 async function askCheckSecret(cli: Cli, field: string, reason: string, { yes }: RestoreOptions) {
@@ -279,6 +267,12 @@ async function askCheckSecret(cli: Cli, field: string, reason: string, { yes }: 
 
 function waysOutIn(items: AnyRestorePlan['items']): Advice | undefined {
   return items.find(({ code }) => code === UNFINISHED_RESTORE_CODE)?.advice;
+}
+
+/** Whether all that differs is what the user has chosen to keep. */
+function keepsAllByChoice(plan: AnyRestorePlan): boolean {
+  const hasConflicts = chosenWith(plan, 'conflict').length > 0;
+  return hasConflicts && hasNothingToDo(plan) && undecidedConflicts(plan).length === 0;
 }
 
 export function assertRestorePossible(plan: AnyRestorePlan): void {

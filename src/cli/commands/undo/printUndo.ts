@@ -9,12 +9,8 @@ import { withAcceptingCommand, type Decisions } from '../../terminal/blockedPlan
 import { noteHowToRun } from '../../terminal/commandLine';
 import { assertNoneChosen } from '../confirmPlan';
 
-/** The two states, as JSON. */
-type Sides = Record<'from' | 'to', object | undefined>;
-
 /** Ends a dry run, or an undo that is not possible. @throws `core.notRestorable` */
-export function endWithPlan(cli: Cli, sides: Sides, plan: UndoPlan, decided: Decisions): void {
-  cli.out.document({ ...sides, plan: planDocument(plan), undone: false });
+export function endWithPlan(cli: Cli, plan: UndoPlan, decided: Decisions): void {
   withAcceptingCommand(cli.argvWithIds ?? cli.argv, plan, decided, () => {
     assertNotBlocked(plan);
     assertNoneChosen(
@@ -26,25 +22,30 @@ export function endWithPlan(cli: Cli, sides: Sides, plan: UndoPlan, decided: Dec
   if (plan.possible) noteHowToRun(cli, 'undo');
 }
 
-/** @param repeated the options that the command for reverting this undo needs too */
-export function printUndoResult(
-  { out }: Cli,
-  sides: Sides,
-  plan: UndoPlan,
-  result: UndoResult,
-  repeated: string[],
-): void {
+export function plannedDocument(plan: UndoPlan): object {
+  return { plan: planDocument(plan), undone: false };
+}
+
+export function resultDocument(plan: UndoPlan, result: UndoResult, repeated: string[]): object {
   const { error, revert, ...rest } = result;
   const command = revert && {
     revert: { ...revert, command: revertCommand(plan, revert, repeated) },
   };
-  const undone = error === undefined;
-  out.document({ ...sides, plan: planDocument(plan), undone, ...rest, ...command });
+  return { plan: planDocument(plan), undone: error === undefined, ...rest, ...command };
+}
+
+/** @param repeated the options that the command for reverting this undo needs too */
+export function printUndoResult(
+  { out }: Cli,
+  plan: UndoPlan,
+  result: UndoResult,
+  repeated: string[],
+): void {
   out.text('\n');
   const changes = changeResultsOf(result);
   const forms = resultForms(plan, { changes }, undoResultNotice(plan, result, repeated));
   // After a stop, only the list shows which objects were written.
-  if (undone) out.fitted(forms);
+  if (result.error === undefined) out.fitted(forms);
   else out.sheet(forms.complete());
 }
 

@@ -36,7 +36,7 @@ import { resolveClusterSecrets } from '../../secrets';
 import { assertCanConfirm } from '../../terminal/prompt';
 import { confirmPlan } from '../confirmPlan';
 import { planForms } from '../../../sheets/printedPlan';
-import { endWithPlan, printUndoResult } from './printUndo';
+import { endWithPlan, plannedDocument, printUndoResult, resultDocument } from './printUndo';
 import { BackupArgument } from '../../options/atOption';
 import { programCall, serverOption } from '../../terminal/programCall';
 
@@ -89,12 +89,18 @@ export function undoCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-/** @param goingBack set if the paths are recorded in a safety backup, which is open already. Some may no longer differ. */
+/** Set if the paths are those of a restore's record, whose safety backup is open already. Some may no longer differ. */
+export interface GoingBack {
+  decryption: DecryptionSecrets;
+  /** Takes the `--json` output, for a command that prints one document for several steps. */
+  report?: (document: object) => void;
+}
+
 export async function runUndo(
   cli: Cli,
   texts: [string, string],
   options: Options & GlobalOptions,
-  goingBack?: { decryption: DecryptionSecrets },
+  goingBack?: GoingBack,
 ): Promise<void> {
   const { context } = cli;
   const { dryRun, yes, safetyBackup } = options;
@@ -122,6 +128,7 @@ export async function runUndo(
     );
     return { from, to };
   };
+  const report = goingBack?.report ?? ((document: object) => cli.out.document(document));
   const dialog: UndoDialog = {
     async review() {
       const typed = goingBack ? options : withUsualSpellings(options);
@@ -134,12 +141,16 @@ export async function runUndo(
         plan = await askPlanDecisions(cli, plan, decided, (all) => planWith(known, all));
       cli.out.fitted(planForms(plan), cli.services.clock.now());
       if (!dryRun && plan.possible) return plan;
-      endWithPlan(cli, sidesOf(plan), plan, decided);
+      report({ ...sidesOf(plan), ...plannedDocument(plan) });
+      endWithPlan(cli, plan, decided);
       return undefined;
     },
     confirm: (plan) => confirmPlan(cli, plan, yes),
-    showResult: (plan, result) =>
-      printUndoResult(cli, sidesOf(plan), plan, result, repeatedOptions(cli, options)),
+    showResult: (plan, result) => {
+      const repeated = repeatedOptions(cli, options);
+      report({ ...sidesOf(plan), ...resultDocument(plan, result, repeated) });
+      printUndoResult(cli, plan, result, repeated);
+    },
   };
   const undo = (plan: UndoPlan) => operations.undo({ ...target, plan }, context);
   const copySafetyBackup = async (id: string) => {

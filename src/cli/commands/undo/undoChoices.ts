@@ -10,6 +10,8 @@ import type { ChoiceOptions } from '../../options/restoreChoices';
 /** The options of `undo` that choose what is written. */
 export interface UndoOptions extends Pick<ChoiceOptions, 'accept' | 'answer' | 'conflict'> {
   only?: string[];
+  /** Not a flag: it is set for going back from a restore. */
+  isExact?: boolean;
   except?: string[];
   overwrite?: string[];
   overwriteAll?: boolean;
@@ -35,6 +37,7 @@ export function toUndoChoices(options: UndoOptions, decided = undoDecisions(opti
   return defined({
     only: options.only,
     except: options.except,
+    isExact: options.isExact,
     overwrite: conflict === 'replace' ? ('all' as const) : pathsWith('replace'),
     keep: pathsWith('skip'),
     accept,

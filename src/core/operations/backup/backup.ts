@@ -4,7 +4,7 @@ import type { BackupFile, HostedBackup, MadeBackup, Manifest } from '../../model
 import { isHostedMode } from '../../backups/hostedPolicy';
 import type { RunContext, BackupRequest, ClusterDependencies } from '../../ports';
 import { hostedBackupsOf } from '../backupStorage';
-import { recordNewBackup } from '../platformRecord';
+import { awaitingSafetyBackup, recordNewBackup } from '../platformRecord';
 import { recordRun } from '../prune/runTimes';
 import { lockAfterScheduled } from '../afterScheduled';
 import { guardClusterChange } from './clusterCheck';
@@ -101,8 +101,11 @@ async function backUpOnPlatform(
   const kind = options.origin?.kind;
   const origin = kind === 'safety' || kind === 'schedule' ? kind : 'manual';
   const wanted = { ...request, ...defined({ restoring }) };
-  const made = await hostedBackupsOf(deps).create(deps.adapter.connections, wanted, context);
-  return recordNewBackup(deps, made, { origin, at, listedBefore }, context);
+  const make = async () => {
+    const made = await hostedBackupsOf(deps).create(deps.adapter.connections, wanted, context);
+    return recordNewBackup(deps, made, { origin, at, listedBefore }, context);
+  };
+  return origin === 'safety' ? awaitingSafetyBackup(deps, request.on, context, make) : make();
 }
 
 async function backUpIntoFolder(

@@ -1,19 +1,27 @@
 import type { Manifest } from '../../model/model';
+import { backupsNeededBy, isUnfinished } from '../../model/recordedRestore';
 import type { RunContext, ClusterDependencies } from '../../ports';
 import { warnIfUnsaved } from '../optionalWrite';
 
 /**
  * Records in their manifests which backups the unfinished restores of a cluster need, because pruning does not contact
  * the cluster. A backup folder that can't be written does not stop a restore.
+ *
+ * @param ids those that the marks in the cluster need. The backup folder's own records add theirs
+ * @param scope `among` limits the change to these backups
  */
 export async function keepNeededBackups(
   { backupFolder, name }: Pick<ClusterDependencies, 'backupFolder' | 'name'>,
   ids: readonly string[],
   { log }: Pick<RunContext, 'log'>,
+  { among, onlyAdds = false }: { among?: readonly string[]; onlyAdds?: boolean } = {},
 ): Promise<void> {
   const update = async () => {
+    const records = (await backupFolder.restores?.list(name).catch(() => undefined)) ?? [];
+    const needed = [...ids, ...backupsNeededBy(records.filter(isUnfinished))];
     for (const { manifest } of await backupFolder.list()) {
-      const isNeeded = isAmong(manifest, ids);
+      const isNeeded = isAmong(manifest, needed);
+      if ((among && !isAmong(manifest, among)) || (onlyAdds && !isNeeded)) continue;
       if (isNeeded === (manifest.neededBy?.includes(name) ?? false)) continue;
       await backupFolder.update(manifest.id, ({ neededBy = [], ...rest }) => {
         const clusters = [...neededBy.filter((one) => one !== name), ...(isNeeded ? [name] : [])];

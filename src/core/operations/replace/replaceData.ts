@@ -22,6 +22,8 @@ import { unfinishedOf, waysOutAdvice, type Writing } from './waysOut';
 
 export interface ReplaceRequest<T> extends PlannedData, Pick<Writing, 'finish' | 'objects'> {
   cluster: string;
+  /** Called each time that marks were stored, before the places are written. */
+  onMarked?: () => Promise<void>;
   /** Makes the safety backup, and returns its ID. Undefined if none is wanted. */
   save: ((standstill: Standstill | undefined) => Promise<string>) | undefined;
   /** Writes the data. It must call `replacement.begin` before it changes a place. */

@@ -69,7 +69,8 @@ export class ReplacementRun implements Replacement {
   constructor(
     private readonly site: DataSite,
     private readonly records: Records,
-    private readonly plan: PlannedData & Pick<Writing, 'finish' | 'objects'>,
+    private readonly plan: PlannedData &
+      Pick<Writing, 'finish' | 'objects'> & { onMarked?: () => Promise<void> },
     private readonly context: RunContext,
   ) {
     const unseenEarlier = unseenPlaces(records.all);
@@ -228,6 +229,7 @@ export class ReplacementRun implements Replacement {
       };
     });
     this.isMarked = true;
+    await this.plan.onMarked?.();
   }
 
   /** Finishing may replace what a restore has written, but not the files that a place has, or may have, by itself. */

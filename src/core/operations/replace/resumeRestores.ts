@@ -11,8 +11,8 @@ import { unfinishedOf } from './waysOut';
 
 type Cluster = Pick<ClusterDependencies, 'adapter' | 'backupFolder' | 'name'>;
 
-/** Changes nothing. */
-export async function listUnfinished(
+/** Lists the restores that have marked data or stopped programs in the cluster. Changes nothing. */
+export async function listMarked(
   { adapter: { site } }: Pick<Cluster, 'adapter'>,
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<UnfinishedRestore[]> {

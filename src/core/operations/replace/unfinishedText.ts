@@ -1,4 +1,4 @@
-import { truncatedListText } from '../../../text/figures';
+import { counted, truncatedListText } from '../../../text/figures';
 import type { UnfinishedRestore } from '../../model/restoreRecord';
 
 /** Says what is half restored and what is stopped. */
@@ -12,6 +12,7 @@ export function unfinishedText(all: readonly UnfinishedRestore[]): string {
   ]);
   const begun = places.filter((id) => !written.includes(id) && !notStarted.includes(id));
   return [
+    ...new Set(all.flatMap(({ record }) => (record ? recordText(record) : []))),
     // If the restore ended between two places, they are a mix only together.
     places.length > 0 && `Half restored: ${truncatedListText(begun.length > 0 ? begun : places)}.`,
     begun.length > 0 && written.length > 0 && `Already written: ${truncatedListText(written)}.`,
@@ -21,4 +22,10 @@ export function unfinishedText(all: readonly UnfinishedRestore[]): string {
   ]
     .filter(Boolean)
     .join(' ');
+}
+
+function recordText({ backup, objects }: NonNullable<UnfinishedRestore['record']>): string {
+  return objects === undefined
+    ? `It is not known whether the cluster has the state of ${backup}, or the one before.`
+    : `It was writing ${counted(objects, 'object')} from ${backup}, and may have written only some.`;
 }

@@ -171,8 +171,11 @@ export function waysOutAdvice(cluster: string, all: readonly UnfinishedRestore[]
   const finish = all.some((restore) => restore.finish.length > 0)
     ? advise`To finish the restore, run ${resumeCommand(cluster, 'finish')}.`
     : 'Restore this data again with "replace".';
+  const keeping = all.every(({ record }) => record)
+    ? 'keep the cluster as it is'
+    : 'use the files as they are';
   const back = all.some((restore) => restore.back.length > 0)
     ? advise`To go back to the state before it, run ${resumeCommand(cluster, 'goBack')}.`
-    : advise`No safety backup has an earlier state. To use the files as they are, run ${resumeCommand(cluster, 'keep')}.`;
+    : advise`No safety backup has an earlier state. To ${keeping}, run ${resumeCommand(cluster, 'keep')}.`;
   return advise`${finish} ${back}`;
 }

@@ -11,6 +11,7 @@ import type { ChangeResult } from '../../model/model';
 import type { PlanLine, PlannedChange, RestorePlan } from '../../model/plan';
 import type { RunContext, DatabaseChange } from '../../ports';
 import { notableResults, isActiveChange } from '../../model/restoreChoices';
+import { applicableEntries } from '../../model/sheet';
 import type { RestoreResult } from './preparedRestore';
 
 /* Completes the results that an adapter reports for single objects, and turns failed ones into an error. */
@@ -70,19 +71,26 @@ export function withProblems(
   return { ...result, changes: [...byId.values()] };
 }
 
-/** Returns an error if something does not work after the restore, so that the activity log does not call it done. */
-export function notWorkingError({ changes = [] }: RestoreResult): ErrorInfo | undefined {
+/** Returns an error if something differs or does not work after the restore, so that the activity log does not call it done. */
+export function notWorkingError({
+  changes = [],
+  shortfalls = [],
+}: RestoreResult): ErrorInfo | undefined {
   const [first, ...more] = changes.filter(({ problem }) => problem !== undefined);
-  if (first === undefined) return undefined;
+  if (first === undefined) {
+    const differing = shortfalls.find(({ cause }) => cause === 'differs');
+    return differing && toErrorInfo(coreErrors.checkAfterRestore({ message: differing.text }));
+  }
   const objects = more.length > 0 ? `${first.id} and ${more.length} more` : first.id;
   const message = `Not working after the restore: ${objects}. ${first.problem ?? ''}`;
   return toErrorInfo(coreErrors.checkAfterRestore({ message }));
 }
 
-/** Copies `problem` into `warning`, so that whatever shows or reads the warnings gets the problems too. */
+/** Copies `problem` and `difference` into `warning`, so that whatever shows or reads the warnings gets those too. */
 export function withProblemAsWarning(result: ChangeResult): ChangeResult {
-  const { problem, warning = [] } = result;
-  return problem ? { ...result, warning: [problem, warning].flat().join(' ') } : result;
+  const { problem, difference, warning = '' } = result;
+  const added = applicableEntries([problem, difference]).filter((text) => !warning.includes(text));
+  return added.length === 0 ? result : { ...result, warning: [...added, warning].join(' ').trim() };
 }
 
 export function logResults(results: readonly ChangeResult[], { log }: RunContext): void {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { withRecord } from '../../backups/platformBackups';
 import { defined } from '../../util/defined';
-import { coreErrors, throwIfCancelled, rewordError } from '../../errors';
+import { coreErrors, throwIfCancelled, rewordError, unlessCancelled } from '../../errors';
 import type { HostedBackup } from '../../model/model';
 import type { HostedRestorePlan } from '../../model/plan';
 import type { HostedRestoreRequest, RunContext, ClusterDependencies } from '../../ports';
@@ -10,7 +10,7 @@ import { hostedAction, readRecord } from '../backupStorage';
 import { assertRestorable, assertPlanUnchanged } from '../planGuards';
 import { recordRestore } from '../platformRecord';
 import { endRecords } from '../replace/resumeRestores';
-import type { MakeSafetyBackup } from './preparedRestore';
+import type { PreparedRestore } from './preparedRestore';
 
 /** Returns the platform's part of a restore plan, and the choices for the safety backup. */
 export async function planOnPlatform(
@@ -47,7 +47,7 @@ export async function prepareHostedRestore(
   deps: ClusterDependencies,
   plan: HostedRestorePlan,
   context: RunContext,
-) {
+): Promise<PreparedRestore> {
   const { backup, choices, safetyBackup } = plan;
   const request = { ref: { id: backup.id, group: backup.group }, choices, safetyBackup };
   const { found: now, safety, endsRecords } = await planOnPlatform(deps, request, context);
@@ -64,8 +64,8 @@ export async function prepareHostedRestore(
     });
   }
   const restore = hostedAction(deps, 'restore');
-  const run = async (save: MakeSafetyBackup | undefined) => {
-    const safetyHint = (await save?.())?.hint;
+  const run: PreparedRestore['run'] = async ({ makeSafetyBackup }) => {
+    const safetyHint = (await makeSafetyBackup?.())?.hint;
     if (safetyHint !== undefined) throwIfCancelled(context.signal);
     try {
       const hosted = await restore.run(deps.adapter.connections, request, context);
@@ -77,7 +77,12 @@ export async function prepareHostedRestore(
       throw rewordError(error, ({ next }) => ({ next: `${next} ${safetyHint}`.trim() }));
     }
   };
-  return { safety, run };
+  const earlierRestores = await restore.list(deps.adapter.connections, request.ref, context).then(
+    (restores) => restores.map(({ id }) => id),
+    unlessCancelled(() => undefined),
+  );
+  const platform = { group: backup.group, target: plan.safetyGroup, earlierRestores };
+  return { plan, source: { backup: backup.id, platform }, safety, run };
 }
 
 /** Covers the backup's identity and the answers, but not its state, which may change. */

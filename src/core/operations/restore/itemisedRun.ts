@@ -1,7 +1,6 @@
-import { defined } from '../../util/defined';
 import { awaitAll } from '../../util/concurrent';
 import { isCancellation, toErrorInfo } from '../../errors';
-import type { ChangeResult } from '../../model/model';
+import type { ChangeResult, RestoreChoices } from '../../model/model';
 import type { PlanLine, PlannedChange, RestorePlan } from '../../model/plan';
 import type {
   AskPrograms,
@@ -10,22 +9,20 @@ import type {
   DataSite,
   ItemisedAdapter,
   ItemisedPlan,
-  ItemisedRequest,
   PlannedData,
   ProgramAnswer,
-  Replacement,
   RunContext,
+  WriteAccess,
 } from '../../ports';
+import { outdatedPlanError } from '../planGuards';
 import { keepNeededBackups } from '../replace/neededBackups';
 import { replaceData, type ReplaceRequest } from '../replace/replaceData';
-import { finishChoices } from '../replace/finishChoices';
 import type { ProgramWatch } from './askDatabases';
-import { manifestOf, type StoredSource } from '../storedSource';
+import { sourceAddress, type StoredSource } from '../storedSource';
 import { overwrittenObjects } from './revert';
 import { withUnplanned } from './unplannedChanges';
 import { recordWrittenPlaces } from './writtenPlaces';
-import type { MakeSafetyBackup, RestoreResult, SafetyBackup } from './preparedRestore';
-import type { VerifiedStream } from './verifiedSource';
+import type { MakeSafetyBackup, RestoreResult, RunSteps, SafetyBackup } from './preparedRestore';
 import {
   assertRestoreComplete,
   interruptedError,
@@ -36,7 +33,6 @@ import {
   withProblemAsWarning,
   withProblems,
 } from './changeResults';
-import type { WayOut } from '../../model/restoreRecord';
 
 export type ItemisedDependencies = ClusterDependencies & { adapter: ItemisedAdapter };
 
@@ -46,12 +42,12 @@ interface CheckedRestore {
   plan: RestorePlan;
   /** The plan that was made again. This is the one that is carried out. */
   newPlan: ItemisedPlan;
-  request: ItemisedRequest;
+  /** As in `PreparedRestore`. */
+  finish: RestoreChoices | null;
   /** The lines of `newPlan`, with those about its data. */
   lines: readonly PlanLine[];
   /** The changes in which `newPlan` differs from `plan`. Their results get a warning. */
   unplannedChanges: readonly PlannedChange[];
-  openVerified: () => Promise<VerifiedStream>;
   /** Asks each written database whether it works. */
   askDatabases: (watch?: ProgramWatch) => Promise<DatabaseChange[]>;
 }
@@ -73,7 +69,7 @@ export class ItemisedRun {
     private readonly context: RunContext,
   ) {}
 
-  async run(makeSafetyBackup: MakeSafetyBackup | undefined): Promise<RestoreResult> {
+  async run({ makeSafetyBackup, noteMarkedData }: RunSteps): Promise<RestoreResult> {
     const { newPlan, lines } = this.checked;
     let save: MakeSafetyBackup | undefined;
     if (makeSafetyBackup !== undefined && !newPlan.needsNoSafetyBackup) {
@@ -82,7 +78,7 @@ export class ItemisedRun {
         return this.safety;
       };
     }
-    const written = await this.saveAndWrite(save);
+    const written = await this.saveAndWrite({ makeSafetyBackup: save, noteMarkedData });
     // What the plan has said will not work is repeated in the result, so that the restore does not end as a success.
     const result = withProblems(written.result, predictedProblems(lines));
     if (this.programs.length > 0) result.programs = this.programs;
@@ -90,86 +86,62 @@ export class ItemisedRun {
   }
 
   /** The three cases differ in when the safety backup is made. Whatever a program writes after that backup is lost for good. */
-  private async saveAndWrite(save: MakeSafetyBackup | undefined): Promise<Written> {
+  private async saveAndWrite(steps: RunSteps): Promise<Written> {
+    const { makeSafetyBackup: save } = steps;
     const { adapter } = this.deps;
     const { newPlan, askDatabases } = this.checked;
-    if (adapter.holdsWriters) {
+    if (newPlan.holdsWriters) {
       // Tables in a running server: the adapter saves once it has locked them.
-      const result = await this.applyChanges({ save });
+      const result = await this.apply({ save });
       return { result, databases: await askDatabases() };
     }
     if (adapter.site !== undefined && newPlan.data !== undefined) {
       // Files that programs use: `replaceData` completes the safety backup once it has stopped the programs.
       const askPrograms = await adapter.site.watchStarts?.(newPlan.data, this.context);
-      const result = await this.replaceFiles(adapter.site, newPlan.data, save);
+      const result = await this.replaceFiles(adapter.site, newPlan.data, steps);
       if (askPrograms === undefined) return { result, databases: await askDatabases() };
       return this.askProgramsAndDatabases(result, askPrograms);
     }
     // Objects of an API: nothing is stopped.
     await save?.();
-    const result = await this.applyChanges({});
+    const result = await this.apply({});
     return { result, databases: await askDatabases() };
   }
 
   private replaceFiles(
     site: DataSite,
     data: PlannedData,
-    save: MakeSafetyBackup | undefined,
+    { makeSafetyBackup: save, noteMarkedData }: RunSteps,
   ): Promise<RestoreResult> {
     const { deps, context } = this;
+    const { finish } = this.checked;
     const request: ReplaceRequest<RestoreResult> = {
       ...data,
       cluster: deps.name,
-      finish: data.hasSecretChoices ? undefined : this.wayToFinish(data),
+      finish: finish ? { ...sourceAddress(this.source), choices: finish } : undefined,
+      onMarked: noteMarkedData,
       objects: overwrittenObjects(this.checked.newPlan.changes, data.places),
       save: save && (async (standstill) => (await save(standstill)).id),
-      write: (replacement) => this.applyChanges({ replacement }),
+      write: (replacement) => this.apply({ replacement }),
       keepBackups: (ids) => keepNeededBackups(deps, ids, context),
     };
     return replaceData(site, request, context);
   }
 
-  /** Describes this restore so that any machine can run it again after a crash. */
-  private wayToFinish({ places }: PlannedData): WayOut {
-    const { source } = this;
-    const { request, newPlan } = this.checked;
-    // The ID alone finds a backup of the backup folder.
-    const path = source.inFolder ? undefined : (source.backup?.path ?? source.path);
-    return {
-      backup: manifestOf(source)?.id ?? source.name,
-      ...defined({ path }),
-      choices: finishChoices(request.choices, newPlan.changes, places),
-    };
-  }
-
   /** Lets the adapter write. Throws unless every change is done, and the error then has the results so far. */
-  private async applyChanges(protection: {
-    replacement?: Replacement;
-    save?: MakeSafetyBackup | undefined;
-  }): Promise<RestoreResult> {
-    const { plan, newPlan, request, openVerified } = this.checked;
-    const { stream, close } = await openVerified();
+  private async apply(access: WriteAccess): Promise<RestoreResult> {
+    const { plan, newPlan } = this.checked;
+    const reportProgram = (answer: ProgramAnswer) => void this.programs.push(answer);
     let results: ChangeResult[];
     try {
-      const reported = await this.deps.adapter.applyChanges(
-        {
-          ...request,
-          ...protection,
-          changes: newPlan.changes,
-          listings: newPlan.listings ?? request.listings,
-          stream,
-          reportProgram: (answer) => void this.programs.push(answer),
-        },
-        this.context,
-      );
+      if (newPlan.apply === undefined) throw outdatedPlanError(plan, []);
+      const reported = await newPlan.apply({ ...access, reportProgram }, this.context);
       results = await this.completeResults(reported);
     } catch (error) {
       const reported = toErrorInfo(error).changes;
       if (reported === undefined && !isCancellation(error)) throw error;
       const changes = await this.completeResults(withNotReached(reported ?? [], newPlan.changes));
       throw interruptedError(error, changes, this.safety?.hint);
-    } finally {
-      close();
     }
     assertRestoreComplete(plan, results, this.safety?.hint);
     return { checks: [], changes: results };

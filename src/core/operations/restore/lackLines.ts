@@ -47,5 +47,6 @@ export function lackLines(
   const texts = [...gaps, ...inventoryReasons({ inventory }, cluster)].map(({ text }) => text);
   if (missing.length > 0) texts.unshift(missingObjectsText(missing));
   if (texts.length === 0) return [];
-  return [warning('core.lacking', 'This backup may not bring all data back', texts.join(' '))];
+  const title = 'This backup may not bring all data back';
+  return [warning('core.lacking', title, texts.join(' '), { isLack: true })];
 }

@@ -1,17 +1,37 @@
-import type { ChangeResult, HostedBackup } from '../../model/model';
+import type { ChangeResult, HostedBackup, RestoreChoices } from '../../model/model';
 import type { AnyRestorePlan } from '../../model/plan';
+import type { RecordedRestore } from '../../model/recordedRestore';
 import type { RestoreCheck, Standstill, DatabaseChange, ProgramAnswer } from '../../ports';
 import type { BackupOptions } from '../backup/backupRequest';
 import type { Replaced } from './replaced';
+import type { Revert } from './revert';
+import type { Shortfall } from './shortfalls';
 
 /* What the three ways to restore have in common: their options, their two steps, and their result. */
 
 /** A restore whose plan was made again under the lock, and has not changed. */
 export interface PreparedRestore {
+  /** The confirmed plan, with the changes that are carried out. */
+  plan: AnyRestorePlan;
+  /** Names the backup for the record. */
+  source: Pick<RecordedRestore, 'backup' | 'path' | 'platform'>;
   /** What the safety backup contains, and how it is made. */
   safety: BackupOptions;
-  /** Calls `makeSafetyBackup`, and then changes the cluster. Undefined means that no safety backup is wanted. */
-  run(makeSafetyBackup: MakeSafetyBackup | undefined): Promise<RestoreResult>;
+  /** The adapter makes safety backups while it writes, so the first may come after a change. */
+  savesWhileWriting?: boolean;
+  /** The IDs of the changes that write volumes, folders, claims or dumps. */
+  dataChanges?: string[];
+  /** The choices that finish it after a crash. Default: the plan's. Null if they must not be stored. */
+  finish?: RestoreChoices | null;
+  run(steps: RunSteps): Promise<RestoreResult>;
+}
+
+/** What a restore calls on its way. */
+export interface RunSteps {
+  /** Comes before the first change. Undefined if no safety backup is wanted. */
+  makeSafetyBackup: MakeSafetyBackup | undefined;
+  /** Comes when the cluster has marked data as half restored, before that is written. */
+  noteMarkedData: () => Promise<void>;
 }
 
 export interface SafetyBackup {
@@ -34,6 +54,8 @@ export interface RestoreOptions<Plan = AnyRestorePlan> {
   keepsToPlan?: boolean | undefined;
   /** The secrets for the check afterwards, if the restore brings back other tokens. */
   checkSecrets?: Readonly<Record<string, string>> | undefined;
+  /** The ID of the restore's record. Without it, as for a rehearsal, nothing is recorded. */
+  recordId?: string | undefined;
   /** The secret values that the plan was made with. */
   payloads?: Readonly<Record<string, string>> | undefined;
 }
@@ -41,6 +63,10 @@ export interface RestoreOptions<Plan = AnyRestorePlan> {
 export interface RestoreResult {
   /** The ID of the safety backup. */
   safetyBackup?: string;
+  /** Set if this restore has finished an earlier try. It leads to the state before that one. */
+  revert?: Revert;
+  /** Why the selection is not, or not known to be, as in the backup. Absent if it is. */
+  shortfalls?: Shortfall[];
   checks: RestoreCheck[];
   /** The result for each object, in a restore of single objects. */
   changes?: ChangeResult[];

@@ -24,14 +24,18 @@ import type { StoredSource } from '../storedSource';
 import { withRestoringAdapter } from './restoringAdapter';
 import { withSafetyEncryption } from './safetyEncryption';
 import { makeSafetyBackupOrFail } from './safetyBackup';
-import { assertSourceUnchanged, openPlainStream, openVerifiedStream } from './verifiedSource';
+import { RecordedRun } from './recordedRun';
+import { resultOfLateCancel, shortfallsOf } from './shortfalls';
+import { assertSourceUnchanged, SourceStreams } from './verifiedSource';
 import { type CompareOption, prepareWholeRestore } from './wholeRestore';
 
 /**
- * Carries out a confirmed plan under the cluster's lock: plans again, makes the safety backup, and restores.
+ * Carries out a confirmed plan under the cluster's lock:
+ *
+ *     plan again → record → safety backup → write → compare → end the record
  *
  * @throws `core.planChanged` if the backup or the cluster has changed; `core.notRestorable` if the plan has blockers;
- *   `core.checkAfterRestore` if the cluster differs from the backup afterwards
+ *   `core.checkAfterRestore` if the cluster differs from a whole snapshot afterwards
  */
 export async function restore(
   source: StoredSource | HostedRef,
@@ -39,14 +43,29 @@ export async function restore(
   options: RestoreOptions & CompareOption,
   context: RunContext,
 ): Promise<RestoreResult> {
-  const { plan } = options;
+  const { plan, recordId } = options;
   assertSameCluster(plan, deps.name);
   assertRestorable(plan);
   return withClusterLock(deps, 'restore', context, async (locked) => {
     locked.progress({ phase: 'Checking the plan' });
     const plannedDeps = await dependenciesAsPlanned(source, deps, plan, locked);
-    const prepared = await prepareRestore(source, plannedDeps, options, locked);
-    return runPrepared(prepared, plannedDeps, plan, locked);
+    return withPreparedRestore(source, plannedDeps, options, locked, async (prepared) => {
+      if (recordId === undefined) return runPrepared(prepared, plannedDeps, undefined, locked);
+      // The record is encrypted like a safety backup, also if there is none.
+      const recording =
+        'open' in source && !plan.safetyBackup
+          ? await withSafetyEncryption(deps, source)
+          : { ...plannedDeps, adapter: deps.adapter };
+      const record = new RecordedRun(recordId, prepared, recording, locked);
+      await record.begin();
+      const result = await runPrepared(prepared, plannedDeps, record, locked).catch(
+        async (error: unknown) => {
+          await record.endWithError(toErrorInfo(error));
+          throw error;
+        },
+      );
+      return record.endWithResult(result);
+    });
   });
 }
 
@@ -64,51 +83,70 @@ async function dependenciesAsPlanned(
 }
 
 /** Plans again, in the way that this restore has: on the platform, object by object, or as a whole. */
-async function prepareRestore(
+async function withPreparedRestore(
   source: StoredSource | HostedRef,
   deps: ClusterDependencies,
   options: RestoreOptions & CompareOption,
   context: RunContext,
-): Promise<PreparedRestore> {
+  run: (prepared: PreparedRestore) => Promise<RestoreResult>,
+): Promise<RestoreResult> {
   const { plan } = options;
-  if (isHostedPlan(plan)) return prepareHostedRestore(deps, plan, context);
+  if (isHostedPlan(plan)) return run(await prepareHostedRestore(deps, plan, context));
   const { adapter } = deps;
   if (!('open' in source) || !restoresFromBackupFolder(adapter))
     throw notRestorableFromBackupFolderError(deps);
   const wasFileWritten = (await source.version?.()) !== plan.sourceVersion;
   if (wasFileWritten) await assertSourceUnchanged(source, deps, plan, context);
-  return isItemised(adapter, plan.choices)
-    ? prepareItemisedRestore(source, { ...deps, adapter }, { ...options, plan }, context, () =>
-        adapter.comparesContent === true
-          ? openPlainStream(source, deps, context)
-          : openVerifiedStream(source, deps, plan, context),
-      )
-    : prepareWholeRestore(source, { ...deps, adapter }, { ...options, plan }, context);
+  const planned = { ...options, plan };
+  if (!isItemised(adapter, plan.choices))
+    return run(await prepareWholeRestore(source, { ...deps, adapter }, planned, context));
+  const streams = new SourceStreams(source, deps, plan, context);
+  try {
+    return await run(
+      await prepareItemisedRestore(source, { ...deps, adapter }, planned, context, streams.open),
+    );
+  } finally {
+    streams.close();
+  }
 }
 
 /** Runs the restore, which decides when its safety backup is made. The result, or the error, names that backup. */
 async function runPrepared(
   prepared: PreparedRestore,
   deps: ClusterDependencies,
-  plan: RestoreOptions['plan'],
+  record: RecordedRun | undefined,
   context: RunContext,
 ): Promise<RestoreResult> {
+  const { plan } = prepared;
   let safety: SafetyBackup | undefined;
   const makeSafetyBackup: MakeSafetyBackup = async (standstill) => {
     const earlier = safety;
     safety = await makeSafetyBackupOrFail(deps, { ...prepared.safety, standstill }, context);
+    await record?.noteSafetyBackup(safety.id);
     // A restore of several databases saves before each one. The newest safety backup has the earlier databases too.
     if (earlier !== undefined) await deleteOrWarn(deps, earlier.id, context);
     return safety;
   };
+  let result: RestoreResult;
   try {
-    const result = await prepared.run(plan.safetyBackup ? makeSafetyBackup : undefined);
-    return { ...result, ...defined({ safetyBackup: safety?.id }) };
+    result = await prepared.run({
+      makeSafetyBackup: plan.safetyBackup ? makeSafetyBackup : undefined,
+      noteMarkedData: async () => record?.noteMarkedData(),
+    });
   } catch (error) {
-    if (safety === undefined) throw error;
-    const safetyBackup = safety.id;
-    throw rewordError(error, () => ({ safetyBackup }));
+    const late = resultOfLateCancel(plan, toErrorInfo(error));
+    if (late === undefined) {
+      const safetyBackup = safety?.id;
+      throw safetyBackup === undefined ? error : rewordError(error, () => ({ safetyBackup }));
+    }
+    result = late;
   }
+  const shortfalls = shortfallsOf(plan, result, deps.definition.countTitles);
+  return {
+    ...result,
+    ...defined({ safetyBackup: safety?.id }),
+    ...(shortfalls.length > 0 && { shortfalls }),
+  };
 }
 
 async function deleteOrWarn(

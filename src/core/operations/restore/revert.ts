@@ -29,6 +29,8 @@ export const ALL_SAVED_TABLES = { conflict: 'replace' } as const;
 interface RestoreEnd extends Partial<Pick<ErrorInfo, 'code' | 'category'>> {
   safetyBackup?: string | undefined;
   changes?: ChangeResult[] | undefined;
+  /** As in `RestoreResult`. */
+  revert?: Revert | undefined;
 }
 
 /** Returns how a restore is reverted, or a sentence that says why it can't be. Undefined if it changed nothing. */
@@ -37,7 +39,8 @@ export function revertOf(
   end: RestoreEnd,
   { undo }: Pick<Capabilities, 'undo'>,
 ): Revert | string | undefined {
-  const { safetyBackup } = end;
+  const { safetyBackup, revert } = end;
+  if (revert !== undefined) return revert;
   const written = writtenChanges(plan.changes ?? [], end.changes);
   if (!mayHaveChanged(plan, end) || (plan.changes && written.length === 0)) return undefined;
   if (plan.needsNoSafetyBackup) return ONLY_CREATED;
@@ -104,9 +107,15 @@ function revertChoices(updated: readonly PlannedChange[]): RestoreChoices {
     ({ id, kind, destructive }) =>
       ['volume', 'folder'].includes(kind) && id.endsWith('/') && !destructive,
   );
-  if (!hasFolder) return { conflict: 'replace', only };
+  if (!hasFolder) return exactly({ conflict: 'replace', only });
   // Only the folder's owner or mode was written, but selecting it also selects its files.
   return { ...replacingOnly(updated.map(savedId)), only };
+}
+
+/** Keeps the key of a folder from selecting the keys in it, which the restore may not have written. */
+export function exactly(choices: RestoreChoices): RestoreChoices {
+  const hasFolderKey = choices.only?.some(({ name }) => name.endsWith('/')) === true;
+  return hasFolderKey ? { ...choices, isExact: true } : choices;
 }
 
 const savedId = (change: PlannedChange) =>
@@ -123,15 +132,21 @@ export function overwrittenObjects(
   changes: readonly PlannedChange[],
   places: readonly Place[],
 ): ItemSelector[] {
-  const placeKinds = new Set(places.flatMap(({ id, paths }) => (paths ? id.split('/', 1) : [])));
-  const written = new Set(places.map(({ change }) => change));
+  const isData = writesPlaces(places);
   return writtenChanges(changes)
     .filter((change) => change.action === 'update' && revertedByOf(change) !== 'nothing')
-    .filter(({ id, kind }) => !written.has(id) && !placeKinds.has(kind))
+    .filter((change) => !isData(change))
     .map((change) => selectorOf({ ...change, id: writtenId(change) }));
 }
 
-function mayHaveChanged(
+/** Returns a test for whether a change writes one of these places, or a file in one. */
+export function writesPlaces(places: readonly Place[]): (change: PlannedChange) => boolean {
+  const placeKinds = new Set(places.flatMap(({ id, paths }) => (paths ? id.split('/', 1) : [])));
+  const written = new Set(places.map(({ change }) => change));
+  return ({ id, kind }) => written.has(id) || placeKinds.has(kind);
+}
+
+export function mayHaveChanged(
   plan: AnyRestorePlan,
   { category, code = '', safetyBackup }: RestoreEnd,
 ): boolean {

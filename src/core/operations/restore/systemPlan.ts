@@ -125,7 +125,7 @@ async function planObjects(
   const request = { content, choices, payloads };
   const reusable = readsForNextPlan(known, context);
   const repositories = content.incremental && (await source.openData?.(deps));
-  const plan = await deps.adapter.planChanges(
+  const opened = await deps.adapter.openRestore(
     {
       ...request,
       ...(safetyBackup && { safetyBackup: { encryption: deps.encryption } }),
@@ -136,6 +136,7 @@ async function planObjects(
     },
     context,
   );
+  const plan = await opened.plan(context);
   const linesAboutData = await dataLines(deps, plan, request);
 
   // Another answer may select another database server, whose rows the known plan has not counted.

@@ -2,17 +2,11 @@ import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { coreErrors, throwIfCancelled } from '../../errors';
 import type { RestorePlan } from '../../model/plan';
-import type { ClusterDependencies, RunContext, SnapshotReport } from '../../ports';
-import { openPlain, type StoredSource } from '../storedSource';
+import type { ClusterDependencies, ItemisedRequest, RunContext, SnapshotReport } from '../../ports';
+import { openHead, openPlain, type StoredSource } from '../storedSource';
 import { hashStored } from '../verifySource';
 
 /* A restore writes only the bytes that its plan has verified. The plan's `fingerprint` identifies them. */
-
-/** A backup's plain bytes. If they are not those of the plan, the stream fails instead of ending. */
-export interface VerifiedStream {
-  stream: Readable;
-  close: () => void;
-}
 
 /** Identifies the exact bytes and the cluster of a plan. */
 export function planFingerprint(
@@ -49,7 +43,7 @@ export async function openVerifiedStream(
   deps: ClusterDependencies,
   plan: RestorePlan,
   context: RunContext,
-): Promise<VerifiedStream> {
+): Promise<Readable> {
   const plain = await openPlain(source, deps.encryptor, deps.decryption, context, 'Restoring');
 
   async function* verifiedChunks(): AsyncGenerator<Uint8Array> {
@@ -71,19 +65,35 @@ export async function openVerifiedStream(
 
   // Keep the buffer small: long-lived buffers cause full collections in V8.
   const stream = Readable.from(verifiedChunks(), { objectMode: false, highWaterMark: 1 << 18 });
-  const close = (): void => {
-    stream.destroy();
-    plain.stream.destroy();
-  };
-  return { stream, close };
+  return stream.once('close', () => plain.stream.destroy());
 }
 
-/** As `openVerifiedStream` without the checksum, for an adapter with `comparesContent`. */
-export async function openPlainStream(
-  source: StoredSource,
-  { encryptor, decryption }: ClusterDependencies,
-  context: RunContext,
-): Promise<VerifiedStream> {
-  const { stream } = await openPlain(source, encryptor, decryption, context, 'Restoring', false);
-  return { stream, close: () => stream.destroy() };
+/** Opens a backup for an adapter that restores it, and closes what the adapter leaves open. */
+export class SourceStreams {
+  readonly #opened: Readable[] = [];
+
+  constructor(
+    private readonly source: StoredSource,
+    private readonly deps: ClusterDependencies,
+    private readonly plan: RestorePlan,
+    private readonly context: RunContext,
+  ) {}
+
+  readonly open: ItemisedRequest['open'] = async (forWriting) => {
+    const stream = await this.#streamFor(forWriting);
+    this.#opened.push(stream);
+    return stream;
+  };
+
+  close(): void {
+    for (const stream of this.#opened.splice(0)) stream.destroy();
+  }
+
+  async #streamFor(forWriting: Parameters<ItemisedRequest['open']>[0]): Promise<Readable> {
+    const { source, deps, plan, context } = this;
+    if (forWriting === undefined) return openHead(source, deps, context);
+    if (forWriting === 'verified') return openVerifiedStream(source, deps, plan, context);
+    const { encryptor, decryption } = deps;
+    return (await openPlain(source, encryptor, decryption, context, 'Restoring', false)).stream;
+  }
 }

@@ -12,7 +12,7 @@ import type {
 import { liveEntryDifferences } from './entryDifferences';
 import type { PreparedRestore, RestoreOptions, SafetyBackup } from './preparedRestore';
 import { assertRestorable, assertPlanUnchanged, outdatedPlanError } from '../planGuards';
-import { manifestOf, type StoredSource } from '../storedSource';
+import { manifestOf, sourceAddress, type StoredSource } from '../storedSource';
 import { type CompareWithSource, summarize, unplannedLosses } from './replaced';
 import { assertSafetyAsPlanned } from './unloadableSafety';
 import { assertSourceUnchanged, openVerifiedStream } from './verifiedSource';
@@ -49,7 +49,7 @@ export async function prepareWholeRestore(
   // This can take long. It comes before the safety backup, because what is written after that backup is lost for good.
   const differences = await compareAgain(source, deps, options, context);
 
-  const run: PreparedRestore['run'] = async (makeSafetyBackup) => {
+  const run: PreparedRestore['run'] = async ({ makeSafetyBackup }) => {
     const safety = await makeSafetyBackup?.();
     if (safety !== undefined) await assertSafetyAsPlanned(safety.id, plan, deps);
     if (removesFirst === true) await assertSourceUnchanged(source, deps, plan, context);
@@ -65,7 +65,7 @@ export async function prepareWholeRestore(
     const reported = await adapter.describeRestored?.(context);
     return { checks, ...defined({ replaced: replaced && summarize(replaced), reported }) };
   };
-  return { safety: { scope: plan.safetyScope }, run };
+  return { plan, source: sourceAddress(source), safety: { scope: plan.safetyScope }, run };
 }
 
 /**
@@ -99,17 +99,17 @@ async function sendSnapshot(
   request: WholeRestoreRequest,
   context: RunContext,
 ): Promise<void> {
-  let opened = await openVerifiedStream(source, deps, plan, context);
+  let stream = await openVerifiedStream(source, deps, plan, context);
   const reopen = async () => {
-    opened.close();
-    opened = await openVerifiedStream(source, deps, plan, context);
-    return opened.stream;
+    stream.destroy();
+    stream = await openVerifiedStream(source, deps, plan, context);
+    return stream;
   };
   try {
     const size = plan.content.contentBytes;
-    await deps.adapter.restore({ ...request, stream: opened.stream, size, reopen }, context);
+    await deps.adapter.restore({ ...request, stream, size, reopen }, context);
   } finally {
-    opened.close();
+    stream.destroy();
   }
 }
 

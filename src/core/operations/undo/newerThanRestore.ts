@@ -6,7 +6,7 @@ import type { Manifest } from '../../model/model';
 import type { PlanLine } from '../../model/plan';
 import { warning } from '../../model/planLines';
 import type { ClusterDependencies, Contents, RunContext } from '../../ports';
-import { readRevert } from '../restore/revertRecord';
+import { findWayBack } from '../restore/recordDetails';
 import { areSame } from './threeVersions';
 
 const CODE = 'core.undoNewer';
@@ -14,7 +14,7 @@ const CODE = 'core.undoNewer';
 export const isNewerThanRestoreLine = ({ code }: PlanLine): boolean => code === CODE;
 
 interface GoingBack {
-  /** Of the backup that the plan goes back to. Only the safety backup of a restore has `revert`. */
+  /** Of the backup that the plan goes back to. */
   manifest: Manifest | undefined;
   /** The objects that the plan writes or deletes. */
   paths: readonly string[];
@@ -25,27 +25,28 @@ interface GoingBack {
 /** Warns of the objects that no longer have the values that the restore gave them. */
 export async function newerThanRestoreLine(
   { manifest, paths, readCluster, openBackup }: GoingBack,
-  { name, adapter, definition, encryptor, decryption }: ClusterDependencies,
+  deps: ClusterDependencies,
   { signal }: RunContext,
 ): Promise<PlanLine | undefined> {
+  const { name, adapter, definition } = deps;
   const { undo } = definition.capabilities;
-  const isGoingBack = manifest?.revert !== undefined && manifest.cluster === name;
-  if (!isGoingBack || undo === undefined || paths.length === 0) return undefined;
+  if (manifest?.cluster !== name || undo === undefined || paths.length === 0) return undefined;
+  const record = await findWayBack(deps, manifest);
+  if (record === undefined) return undefined;
   const undoer = await undo.undoer(adapter.connections);
   if (undoer.restoresExactly !== true) return undefined;
 
   // A failure must not keep the user from going back.
   const ignoreFailure = () => throwIfCancelled(signal);
-  const record = await readRevert(manifest, encryptor, decryption);
   const restored =
-    record?.restored === undefined
+    record.restored === undefined
       ? undefined
       : await openBackup(record.restored).catch(ignoreFailure);
   if (restored === undefined) return notKnownLine("the restored backup can't be read here");
   const now = await readCluster().catch(ignoreFailure);
   if (now === undefined) return notKnownLine("the contents of the cluster can't be read");
 
-  const written = new Set(record?.paths ?? paths);
+  const written = new Set(record.revert?.by === 'undo' ? record.revert.paths : paths);
   const newer: string[] = [];
   for (const path of paths.filter((planned) => written.has(planned))) {
     const current = now.find(path);

@@ -14,12 +14,18 @@ export function namedPaths({ only = [], except = [], overwrite = [] }: UndoChoic
 }
 
 /** Returns a test for whether an object is chosen. The longest matching path decides. */
-export function chooser({ only, except }: UndoChoices): (path: string) => boolean {
+export function chooser({ only, except, isExact }: UndoChoices): (path: string) => boolean {
   const rules = new Map<string, boolean>();
   for (const path of only ?? []) rules.set(path, true);
   for (const path of except ?? []) rules.set(path, false);
+  // With `isExact`, a folder can still leave out the objects in it.
+  const ruleOf = (selector: string, path: string) =>
+    isExact && selector !== path && rules.get(selector) ? undefined : rules.get(selector);
   return (path) =>
-    selectorsOf(path).reduce((chosen, one) => rules.get(one) ?? chosen, only === undefined);
+    selectorsOf(path).reduce(
+      (chosen, selector) => ruleOf(selector, path) ?? chosen,
+      only === undefined,
+    );
 }
 
 /** Returns short lists that choose all wanted paths, and none of the others. */
@@ -85,6 +91,7 @@ export function choicesByPath(
   return defined({
     only,
     except,
+    isExact: isEdited ? undefined : requested.isExact,
     overwrite,
     keep,
     accept: choices.accept,

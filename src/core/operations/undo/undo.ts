@@ -15,6 +15,7 @@ import { delayedAbortSignal } from '../../util/timeLimit';
 import { withClusterLock } from '../interruptedRuns';
 import { assertNotBlocked, assertPlanUnchanged, assertSameClusterId } from '../planGuards';
 import { backUpWithFallback, makeSafetyBackupOrFail } from '../restore/safetyBackup';
+import { endRestores, readRecords, revertedBy } from '../restore/unfinishedRecords';
 import { compareWithCluster, prepareWrites, undoFingerprint, type UndoSources } from './planUndo';
 import { selectExactly } from './selection';
 import { allDifferences, areSame, type Comparison, versionOf } from './threeVersions';
@@ -84,6 +85,10 @@ export async function undo(
       (locked.signal.aborted ? cancelledError(outcomes, safety?.hint) : undefined) ??
       incompleteError(plan, outcomes, safety?.hint) ??
       problem;
+    if (error === undefined && plan.to.live) {
+      const isReverted = revertedBy(plan.from.backupId, await readRecords(deps));
+      await endRestores(deps, isReverted, finishing);
+    }
     return {
       outcomes,
       ...defined({ safetyBackup: safety?.id, dataBackup, revert, error }),

@@ -91,7 +91,9 @@ function ignoreIfWrittenSince(
 ): RestoreCheck {
   const written =
     identity.index !== undefined && now?.index !== undefined && now.index > identity.index;
-  return written && !checkPasses(check) ? { ...check, found: undefined } : check;
+  return written && !checkPasses(check)
+    ? { ...check, found: undefined, isWrittenSince: true }
+    : check;
 }
 
 function checkPasses(check: RestoreCheck): boolean {

@@ -3,26 +3,20 @@ import type { Readable } from 'node:stream';
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import { throwIfCancelled } from '../../../core/errors';
-import type { ChangeResult, RestoreChoices } from '../../../core/model/model';
-import type { ObjectChange } from '../../../core/model/changeTypes';
+import type { RestoreChoices } from '../../../core/model/model';
 import type { PlanLine } from '../../../core/model/plan';
 import { applicableLines, info, warning } from '../../../core/model/planLines';
 import { isActiveChange, REPLACE_BY_DEFAULT } from '../../../core/model/restoreChoices';
 import type {
-  ItemisedAdapter,
   ItemisedPlan,
   ItemisedRequest,
   ObjectVisitor,
+  OpenedRestore,
   RunContext,
-  UndoOutcome,
 } from '../../../core/ports';
 import { counted } from '../../../text/figures';
-import {
-  changeAt,
-  impossibleChange,
-  plannedChange,
-  writeChanges,
-} from '../../shared/objects/changes';
+import { changeAt, impossibleChange, plannedChange } from '../../shared/objects/changes';
+import { carryOut, type ObjectStep } from '../../shared/objects/steps';
 import { differingSettings } from './setFields';
 import { failureOf, outcomeOf } from '../../shared/objects/outcomes';
 import { Selection, walkObjects } from '../../shared/objects/selection';
@@ -43,32 +37,31 @@ interface RecordEntry {
 type BackupObject = KeyValue | RecordEntry;
 
 /**
- * Restores individual objects: keys, configuration entries, intentions and ACL policies. Each is written only if it is
- * unchanged since the plan (check-and-set), so that concurrent writes are not lost. The plan is made again under the
- * lock, with the same client that writes.
+ * Plans the restore of individual objects: keys, configuration entries, intentions and ACL policies. Each is written only
+ * if it is unchanged since the plan (check-and-set), so that concurrent writes are not lost.
  */
-export class ObjectRestore {
-  readonly #plannedStates = new Map<string, LiveObjectState>();
+export class ObjectRestore implements OpenedRestore {
   readonly #intentions: IntentionRestore;
   readonly #writer: ObjectWriter;
 
-  constructor(private readonly client: ConsulClient) {
+  constructor(
+    private readonly client: ConsulClient,
+    private readonly request: ItemisedRequest,
+  ) {
     this.#intentions = new IntentionRestore(client);
     this.#writer = new ObjectWriter(client);
   }
 
-  async plan(
-    { content, choices, open }: ItemisedRequest & { open: () => Promise<Readable> },
-    context: RunContext,
-  ): Promise<ItemisedPlan> {
+  async plan(context: RunContext): Promise<ItemisedPlan> {
+    const { content, choices, open } = this.request;
     context.progress({ phase: 'Reading the selected objects from the backup' });
-    const objects = await readSelected(await open(), choices);
-    const changes: ObjectChange[] = [];
-    this.#plannedStates.clear();
+    const objects = await readSelected(await open('verified'), choices);
+    const steps: ObjectStep[] = [];
     for (const [id, object] of objects) {
       throwIfCancelled(context.signal);
-      changes.push(await this.#planOne(id, object, choices, context.signal));
+      steps.push(await this.#planStep(id, object, context.signal));
     }
+    const changes = steps.map(({ change }) => change);
     const written = changes.filter(isActiveChange).flatMap(({ id }) => objects.get(id) ?? []);
     const lines = await objectPlanLines(this.client, written, [content], context.signal);
     this.#assertAllowed(lines);
@@ -90,21 +83,8 @@ export class ObjectRestore {
             'Assign the policy to its tokens and roles again.',
           ),
       ),
+      apply: (_, applying) => carryOut(steps, applying),
     };
-  }
-
-  /** Applies the plan, after the whole backup has been read and verified. */
-  async apply(
-    { choices, stream, changes }: Parameters<ItemisedAdapter['applyChanges']>[0],
-    context: RunContext,
-  ): Promise<ChangeResult[]> {
-    const objects = await readSelected(stream, choices);
-    return writeChanges(
-      changes,
-      objects,
-      (object, { id }) => this.#write(id, object, context.signal),
-      context,
-    );
   }
 
   /** @throws `consul.denied`, so that a dry run does not promise what the token may not do */
@@ -117,31 +97,26 @@ export class ObjectRestore {
     });
   }
 
-  async #planOne(
-    id: string,
-    object: BackupObject,
-    choices: RestoreChoices,
-    signal: AbortSignal,
-  ): Promise<ObjectChange> {
+  async #planStep(id: string, object: BackupObject, signal: AbortSignal): Promise<ObjectStep> {
+    const { choices } = this.request;
+    const refused = (reason: string) => ({ change: impossibleChange(id, reason, choices) });
     const { kind } = changeAt(id, choices);
-    if (!('value' in object) && !['config', 'intention'].includes(kind) && !isPolicy(id)) {
-      const reason =
-        'Only keys, configuration entries, intentions and ACL policies can be restored individually.';
-      return impossibleChange(id, reason, choices);
-    }
-    if ('value' in object && !isUtf8(keyOfPath(id))) {
-      return impossibleChange(id, NOT_UTF8_REASON, choices);
-    }
-    const live =
-      'value' in object
-        ? await this.#compareKey(object, signal)
-        : await this.#compareRecord(id, object, signal);
-    this.#plannedStates.set(id, live);
-    if (live.cannot !== undefined) return impossibleChange(id, live.cannot, choices);
-    return {
-      ...plannedChange(id, live, choices),
-      ...('value' in object && { bytes: object.value.length }),
-    };
+    if (!('value' in object) && !['config', 'intention'].includes(kind) && !isPolicy(id))
+      return refused(
+        'Only keys, configuration entries, intentions and ACL policies can be restored individually.',
+      );
+    if ('value' in object && !isUtf8(keyOfPath(id))) return refused(NOT_UTF8_REASON);
+    const compare = (inner: AbortSignal) =>
+      'value' in object ? this.#compareKey(object, inner) : this.#compareRecord(id, object, inner);
+    const live = await compare(signal);
+    if (live.cannot !== undefined) return refused(live.cannot);
+    const write = (inner: AbortSignal) =>
+      this.#writeIfUnchanged(id, object, live, inner).then(
+        (isWritten) => outcomeOf(id, isWritten),
+        (error: unknown) => failureOf(id, error),
+      );
+    const size = 'value' in object && { bytes: object.value.length };
+    return { change: { ...plannedChange(id, live, choices), ...size }, object: { write, compare } };
   }
 
   async #compareKey(
@@ -173,15 +148,6 @@ export class ObjectRestore {
     if (now === undefined) return { index: 0, same: false, differences: [], ...details };
     const differences = differingSettings(entry, withoutLegacyFields(now).entry);
     return { index: now.ModifyIndex, same: differences.length === 0, differences, ...details };
-  }
-
-  async #write(id: string, object: BackupObject, signal: AbortSignal): Promise<UndoOutcome> {
-    const live = this.#plannedStates.get(id) ?? { index: 0, same: false, differences: [] };
-    try {
-      return outcomeOf(id, await this.#writeIfUnchanged(id, object, live, signal));
-    } catch (error) {
-      return failureOf(id, error);
-    }
   }
 
   /** @returns false if the object has changed since the plan */
@@ -242,9 +208,9 @@ function isPolicy(id: string): boolean {
 /** Returns the selected objects by path, the keys first. */
 async function readSelected(
   snapshot: Readable,
-  { only }: RestoreChoices,
+  choices: RestoreChoices,
 ): Promise<Map<string, BackupObject>> {
-  const selection = new Selection(only);
+  const selection = new Selection(choices);
   const keys = new Map<string, BackupObject>();
   const records = new Map<string, BackupObject>();
   const createWalker = (visitor: ObjectVisitor) =>

@@ -5,7 +5,12 @@ import type {
   HostedRef,
   HostedRestore,
 } from '../../../core/model/model';
-import type { BackupRequest, HostedRestoreRequest, RunContext } from '../../../core/ports';
+import type {
+  BackupRequest,
+  HostedRestoreRequest,
+  PlatformRestore,
+  RunContext,
+} from '../../../core/ports';
 import type { DcosApi } from '../api/dcosApi';
 import type { DcosConnections } from '../api/connections';
 import { dcosErrors } from '../errors';
@@ -188,6 +193,20 @@ async function listIfIdle(api: DcosApi, signal: AbortSignal): Promise<ApiBackup[
 
 function failureText(backup: ApiBackup): string {
   return failureReasonOf(backup) ?? `${backupStatusText(backup)}, without a reason`;
+}
+
+export async function listDcosRestores(
+  dcos: DcosConnections,
+  { id }: HostedRef,
+  context: RunContext,
+): Promise<PlatformRestore[]> {
+  const { backups } = await listDcosBackups(dcos, context);
+  const { restores = [] } = backups.find((backup) => backup.id === id) ?? {};
+  return restores.map(({ at, state }, index) => {
+    const ended = state === 'ready' ? 'done' : 'failed';
+    const isRunning = state === 'restoring' || state === 'inProgress';
+    return { id: at ?? String(restores.length - index), state: isRunning ? 'running' : ended };
+  });
 }
 
 /**

@@ -1,8 +1,6 @@
-import { isDeepStrictEqual } from 'node:util';
-import { defined } from '../../../core/util/defined';
 import type { BackupScope } from '../../../core/model/model';
 import type { PlannedChange } from '../../../core/model/plan';
-import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../core/ports';
+import type { ItemisedPlan, RunContext } from '../../../core/ports';
 import { isActiveChange, selectorOfId } from '../../../core/model/restoreChoices';
 import { awaitAll } from '../../../core/util/concurrent';
 import type { RunHelpers } from '../helperContainers/runHelpers';
@@ -12,17 +10,14 @@ import { checkBindSources } from '../compose/containers/bindSources';
 import { compareMountedFiles } from '../compose/files/compareFiles';
 import { isMountedFileId } from '../objects/mountedFiles';
 import { secretFilesOf } from '../compose/files/secretPaths';
-import { selectsOnlyDumps, planDumps } from './dumps/restoreDumps';
 import { definitionId } from '../archive/layout';
 import { localChanges } from '../compose/projects/stops';
 import { plannedData, savedIdOf } from './places/plannedData';
 import { compareFolders } from './folders/compareFolders';
-import { withTargetPaths } from './folders/targetNames';
 import { projectsWithoutParent } from './folders/missingParents';
-import { moveBlockers, moveFolders, moveNotices, takeoverWarnings } from './folders/moveFolders';
+import { moveBlockers, moveNotices, takeoverWarnings } from './folders/moveFolders';
 import { TargetFolders } from './folders/targetFolders';
 import { serviceImage } from '../swarm/restore/decideService';
-import { selectsVolumeFiles, planFiles } from './singleFiles/restoreFiles';
 import { restorePlanNotices } from './plan/notices';
 import { readerNotices } from './plan/readers';
 import { lostAttributeLines } from './volumes/lostAttributes';
@@ -39,7 +34,6 @@ import {
 } from '../changes/model';
 import { nameUnnamedVolumes, servicesToName } from './volumes/nameVolumes';
 import { emptyPlanning, planObjects } from './plan/planner';
-import { buildRestoreSource } from '../changes/source';
 import { readTarget, type LiveTarget, ownPortsOf } from '../changes/target';
 import { unnamedVolumesByService } from '../changes/unnamed';
 import { VolumeRecords, compareVolumes } from './volumes/volumeState';
@@ -48,8 +42,7 @@ import { nodesToLoad } from '../changes/images/nodesToLoad';
 import { findTroubles } from '../swarm/restore/matchingServices';
 import { notWorkingNotices } from './places/notWorkingNotices';
 import { locateImages } from '../changes/images/locateImage';
-import { assertDataPresent, withRefusedDevices } from './plan/neededData';
-import { openSavedBackup, type SavedBackup } from '../data/incremental/restore/walkBackup';
+import { withRefusedDevices } from './plan/neededData';
 import { NodeRestic } from '../data/incremental/restore/nodeRestic';
 import { SparseWriters } from '../data/sparse/sparseWriters';
 import { Disks } from './space/disks';
@@ -58,58 +51,21 @@ import { changesOnlyState } from '../compose/projects/changeKinds';
 import { projectNotices } from '../compose/projects/notices';
 import { withProjectNeeds } from '../compose/projects/selection';
 import { targetNodeFor } from '../changes/targetNode';
-import { planDatabases, selectsDatabases } from './databases/planDatabases';
 import { addLoadedBytes, loadNotices } from '../changes/loads';
-import { withShareNodes, withSharePaths } from '../changes/shares';
+import { withShareNodes } from '../changes/shares';
 import { withTargetStorage } from './places/targetStorage';
-import { KeptSelections } from '../data/keptSelections';
-import { withSavedFiles } from './singleFiles/fromSafetyBackup';
-
-type Request = Parameters<ItemisedAdapter['planChanges']>[0];
-type OpenRequest = Request & { backup: SavedBackup; kept: KeptSelections };
+import type { ResolvedRequest } from './request';
 
 /**
- * Plans a restore, object by object. It changes nothing, except for temporary containers that look at volumes and
+ * Plans the restore of whole objects. It changes nothing, except for temporary containers that look at volumes and
  * folders, and their images.
- *
- * @throws `core.planChanged` if the backup is not the one that was verified; `docker.*`, `restic.*`
  */
-export async function planChanges(
+export async function planSelection(
   swarm: DockerConnections,
-  request: Request,
+  request: ResolvedRequest,
   context: RunContext,
 ): Promise<ItemisedPlan> {
-  const backup = await openSavedBackup(request, context);
-  const source = buildRestoreSource(backup.head, request.content, request.choices);
-  const [saved, named] = await withTargetPaths(swarm, source, request.choices, context);
-  const choices = withSavedFiles(withSharePaths(named, saved), saved);
-  const kept = new KeptSelections(swarm.state, request.listings);
-  await kept.verify();
-  const plan = {
-    ...(await planSelection(swarm, saved, { ...request, choices, backup, kept }, context)),
-    listings: { ...backup.listings.kept, ...kept.listings },
-  };
-  await assertDataPresent(plan.changes, backup);
-  const { only, except, conflicts } = choices;
-  const respelled = { ...request.choices, ...defined({ only, except, conflicts }) };
-  return isDeepStrictEqual(respelled, request.choices) ? plan : { ...plan, choices: respelled };
-}
-
-async function planSelection(
-  swarm: DockerConnections,
-  saved: RestoreSource,
-  request: OpenRequest,
-  context: RunContext,
-): Promise<ItemisedPlan> {
-  const source = moveFolders(saved, request.choices);
-  if (selectsOnlyDumps(request.choices.only)) {
-    const plan = selectsDatabases(source, request.choices) ? planDatabases : planDumps;
-    return plan(swarm, source, request, context);
-  }
-  if (selectsVolumeFiles(request.choices.only, source)) {
-    const plan = await planFiles(swarm, source, request, context);
-    return { ...plan, items: [...moveBlockers(saved, request.choices), ...plan.items] };
-  }
+  const { saved, source } = request;
   context.progress({ phase: 'Reading the cluster' });
   const reached = await swarm.reachAgain(context.signal, context.log);
   const live = await readTarget(reached, context);
@@ -161,7 +117,7 @@ async function buildPlan(
     cachedReads: previousReads = {},
     safetyBackup,
     ownPorts,
-  }: OpenRequest & Required<Pick<TargetFacts, 'ownPorts'>>,
+  }: ResolvedRequest & Required<Pick<TargetFacts, 'ownPorts'>>,
   helpers: RunHelpers,
   context: RunContext,
 ) {

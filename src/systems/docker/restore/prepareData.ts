@@ -1,7 +1,7 @@
 import { hasCode, rewordError } from '../../../core/errors';
 import { stoppedNames } from '../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../core/model/plan';
-import type { ItemisedAdapter, RunContext } from '../../../core/ports';
+import type { RunContext } from '../../../core/ports';
 import { isActiveChange } from '../../../core/model/restoreChoices';
 import { mapConcurrently } from '../../../core/util/concurrent';
 import { sharesOf, streamsOf } from '../archive/layout';
@@ -11,10 +11,8 @@ import type { DockerConnections } from '../cluster/connections';
 import { listContents } from '../data/incremental/restore/listContents';
 import { NodeRestic } from '../data/incremental/restore/nodeRestic';
 import { folderPlace, type ResticPlace } from '../data/incremental/restore/resticPlace';
-import { openSavedBackup } from '../data/incremental/restore/walkBackup';
 import { savedFolderOf } from '../changes/savedFolder';
 import type { ListedEntry } from '../cluster/preparation';
-import { buildRestoreSource } from '../changes/source';
 import { readTarget, type LiveTarget } from '../changes/target';
 import { targetNodeFor } from '../changes/targetNode';
 import type { NodeEngine } from '../cluster/engines';
@@ -22,13 +20,14 @@ import { isLocalFolder } from '../inventory/volumes';
 import { TargetFolders } from './folders/targetFolders';
 import { tryWriting } from './volumes/tryWriting';
 import { keepsVolume } from './apply/targetVolume';
+import type { ResolvedRequest } from './request';
 import { Lanes, type LaneStep } from './lanes';
 import { withShareNodes } from '../changes/shares';
 import { BLOCKER_CODES, type RestoreSource } from '../changes/model';
 
-type Request = Parameters<NonNullable<ItemisedAdapter['verifyData']>>[0];
+type Request = ResolvedRequest & { changes: readonly PlannedChange[] };
 
-/** As `ItemisedAdapter.verifyData`. It also fills the `Preparation`. Single files are left out, because each plan reads them. */
+/** As `OpenedRestore.verifyData`. It also fills the `Preparation`. Single files are left out, because each plan reads them. */
 export async function prepareData(
   swarm: DockerConnections,
   request: Request,
@@ -85,9 +84,8 @@ async function readNeeded(
   request: Request,
   context: RunContext,
 ) {
-  const backup = await openSavedBackup(request, context);
-  const { choices } = request;
-  let source = buildRestoreSource(backup.head, request.content, choices);
+  const { backup, choices } = request;
+  let { source } = request;
   const lanes = new Lanes(context);
   const restic = new NodeRestic(swarm, helpers, backup.inRepositories, lanes.context);
   let live: LiveTarget | undefined;

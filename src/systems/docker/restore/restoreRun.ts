@@ -8,8 +8,7 @@ import {
 import { isOnShare, stopsOf } from '../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../core/model/plan';
 import type { ChangeResult } from '../../../core/model/model';
-import type { RunContext, ItemisedAdapter } from '../../../core/ports';
-import { cancelledAfter, unknownResults } from '../../shared/objects/outcomes';
+import type { RunContext } from '../../../core/ports';
 import type { SwarmHead } from '../archive/headReader';
 import type { ContentSink } from '../archive/walkArchive';
 import type { DockerConnections } from '../cluster/connections';
@@ -25,9 +24,6 @@ import {
   type RepositoryContents,
 } from '../data/incremental/restore/repositoryContent';
 import { walkBackup, type WalkContents } from '../data/incremental/restore/walkBackup';
-import { applyDumps, areDumpChanges, OWN_LOAD } from './dumps/restoreDumps';
-import { withTargetPaths } from './folders/targetNames';
-import { moveFolders } from './folders/moveFolders';
 import { applyNetwork } from '../swarm/restore/applyNetwork';
 import {
   applySecretOrConfig,
@@ -39,22 +35,20 @@ import {
   TargetNames,
   updateSwarm,
 } from '../swarm/restore/applyObjects';
-import { applyFiles, areVolumeFileChanges } from './singleFiles/restoreFiles';
 import { namedServices, nameUnnamedVolumes } from './volumes/nameVolumes';
-import { checkApplied, reportLostNodes, reportUnnamedMounts } from './apply/results';
+import { checkApplied, equalObjects, reportLostNodes, reportUnnamedMounts } from './apply/results';
 import { reportTasks } from './apply/reportTasks';
 import { placeService } from '../swarm/restore/placement';
-import { buildRestoreSource } from '../changes/source';
 import { readTarget } from '../changes/target';
 import type { ChangeTask } from '../changes/changeTask';
 import { definitionId, isPlainContent } from '../archive/layout';
 import { hasChosenSubnet } from '../changes/subnets';
 import { isInMemoryVolume } from '../objects/volumeStorage';
 import { DatabaseRun } from './databases/databaseRun';
-import { applyDatabases } from './databases/applyDatabases';
 import { PlaceRun } from './apply/placeRun';
 import { TargetVolume } from './apply/targetVolume';
 import { VolumeLanes } from './apply/volumeLanes';
+import type { ApplyRequest } from './request';
 import { Lanes, type LaneStep } from './lanes';
 import { withShareNodes } from '../changes/shares';
 import { withPlannedShares } from './places/targetStorage';
@@ -70,6 +64,13 @@ class RestoreRun extends RunState {
   private readonly released: { change: string; name: string }[] = [];
   /** Set when the backup's head has been read. */
   private restic!: NodeRestic;
+  /** The IDs of the chosen objects that needed no write. */
+  private equalAtFirst: string[] = [];
+
+  private get comparison() {
+    const { choices, payloads } = this.request;
+    return { source: this.source, target: { ...this.live.target, records: [] }, choices, payloads };
+  }
 
   async run(): Promise<ChangeResult[]> {
     try {
@@ -124,10 +125,6 @@ class RestoreRun extends RunState {
   /** Restores the objects that do not need the archive's contents. */
   private async begin(head: SwarmHead): Promise<void> {
     const { request, context } = this;
-    const saved = buildRestoreSource(head, request.content, request.choices);
-    this.source = moveFolders(
-      ...(await withTargetPaths(this.swarm, saved, request.choices, context)),
-    );
     const contents = repositoryContents(head, request.content.incremental, request.data, context);
     this.restic = new NodeRestic(this.swarm, this.helpers, contents, this.lanes.context);
     let reached = await this.swarm.reach(context.signal, context.log);
@@ -165,6 +162,7 @@ class RestoreRun extends RunState {
       { source: this.source, target, choices: request.choices },
       named,
     );
+    this.equalAtFirst = equalObjects(this.comparison, request.changes);
     await this.files.resolveLinks();
     this.containers.begin();
     // Otherwise the engine may choose a subnet that another network has to keep.
@@ -280,15 +278,12 @@ class RestoreRun extends RunState {
   }
 
   private async verifyRestored(): Promise<void> {
-    const { request, source, active, results, context } = this;
+    const { source, active, results, context } = this;
     context.progress({ phase: 'Checking the restored objects' });
     await this.readTargetAgain();
-    const { choices, payloads } = request;
-    checkApplied(
-      { source, target: { ...this.live.target, records: [] }, choices, payloads },
-      active,
-      results,
-    );
+    const moved = new Set([...this.moved].map((name) => definitionId('service', name)));
+    const equal = this.equalAtFirst.filter((id) => !moved.has(id));
+    checkApplied(this.comparison, active, equal, results);
     const notWorking = await reportTasks(this);
     for (const { change, name } of this.released) {
       if (!notWorking.includes(name))
@@ -325,20 +320,10 @@ const APPLY_BEFORE_VOLUMES: Readonly<Record<string, (work: ChangeTask) => Promis
  *
  * @throws `core.cancelled`, or the error that ended the run before anything was done
  */
-export async function applyChanges(
+export function applyObjects(
   swarm: DockerConnections,
-  { replacement, ...given }: Parameters<ItemisedAdapter['applyChanges']>[0],
+  request: ApplyRequest,
   context: RunContext,
 ): Promise<ChangeResult[]> {
-  if (areDumpChanges(given.changes)) {
-    if (replacement === undefined || given.changes.some(({ code }) => code === OWN_LOAD))
-      return applyDumps(swarm, { ...given, replacement }, context);
-    return applyDatabases(swarm, { ...given, replacement }, context).catch((error: unknown) => {
-      throw isCancellation(error) ? cancelledAfter(unknownResults(given.changes)) : error;
-    });
-  }
-  if (replacement === undefined) throw new Error('Data is written only through a replacement');
-  const request = { ...given, replacement };
-  if (!areVolumeFileChanges(request.changes)) return new RestoreRun(swarm, request, context).run();
-  return applyFiles(swarm, request, context);
+  return new RestoreRun(swarm, request, context).run();
 }

@@ -13,6 +13,8 @@ import type { ObjectRef } from '../objects/paths';
 import { sendWrite } from './startingWebhooks';
 
 export const PARALLEL_REQUESTS = 12;
+/** Names our writes in an object's `managedFields`. */
+export const FIELD_MANAGER = 'cluster-backup';
 
 /** The secrets in `wanted` and `live` are masked in refusals. */
 export interface Located {
@@ -167,7 +169,7 @@ export class Cluster {
     contentType?: string,
   ): Promise<KubernetesObject> {
     const query = {
-      fieldManager: 'cluster-backup',
+      fieldManager: FIELD_MANAGER,
       // Otherwise the server drops the fields that it does not know.
       fieldValidation: 'Strict',
       dryRun: this.mode === 'dryRun' ? 'All' : undefined,

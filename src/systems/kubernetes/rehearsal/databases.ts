@@ -88,14 +88,16 @@ function liveAdapter(restore: LiveRestore): ItemisedAdapter | undefined {
   if (shared === undefined || choices.answers?.['into'] !== undefined) return shared;
   return {
     ...shared,
-    async planChanges(request, context) {
-      const plan = await shared.planChanges(request, context);
-      const changes = plan.changes.map((change) => ({
-        ...change,
-        ...dataNamesOf(change.id, choices),
-      }));
-      return { ...plan, changes };
-    },
+    openRestore: (request) => ({
+      async plan(context) {
+        const plan = await (await shared.openRestore(request, context)).plan(context);
+        const changes = plan.changes.map((change) => ({
+          ...change,
+          ...dataNamesOf(change.id, choices),
+        }));
+        return { ...plan, changes };
+      },
+    }),
   };
 }
 

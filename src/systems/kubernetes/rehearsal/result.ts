@@ -21,7 +21,8 @@ export function problemOf(step: Step, found: Found): string | undefined {
   if (isUnfinished({ ...step, live: found })) return 'it is unfinished';
   const status = isCustom(step.resource) ? step.status : undefined;
   if (status && !isDeepStrictEqual(found['status'], status)) return 'its status differs';
-  return compareRestored(step, found)?.warning;
+  const { difference, warning } = compareRestored(step, found) ?? {};
+  return difference ?? warning;
 }
 
 /** Its CRD is not in the backup, or its API needs another server. That says nothing about the object. */

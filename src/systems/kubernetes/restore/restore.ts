@@ -1,12 +1,16 @@
-import { finished } from 'node:stream/promises';
 import { advise } from '../../../core/advice';
 import { resumeCommand } from '../../../core/backups/halfRestored';
-import { isCancellation, rewordError } from '../../../core/errors';
 import type { ItemSelector } from '../../../core/model/model';
 import type { ResourceChange } from '../../../core/model/changeTypes';
 import type { PlanLine, PlannedChange } from '../../../core/model/plan';
 import { applicableLines, blocker, warning } from '../../../core/model/planLines';
-import type { ItemisedAdapter, LoadFormats } from '../../../core/ports';
+import type {
+  ItemisedPlan,
+  ItemisedRequest,
+  LoadFormats,
+  OpenedRestore,
+  RunContext,
+} from '../../../core/ports';
 import {
   selectingPaths,
   selectorPath,
@@ -15,7 +19,6 @@ import {
 } from '../../../core/model/restoreChoices';
 import { resticErrors } from '../../../restic/errors';
 import { truncatedListText } from '../../../text/figures';
-import { cancelledAfter, unknownResults } from '../../shared/objects/outcomes';
 import { discover } from '../api/discovery';
 import { readIdentity } from '../api/identity';
 import { isSameCluster } from '../api/sameCluster';
@@ -25,14 +28,14 @@ import type { KubernetesConnections } from '../connections';
 import { pathOf } from '../objects/paths';
 import { DataRun, interruptedWork } from '../data/dataRun';
 import { DataSelection } from './data/dataSelection';
-import { type DataPlan, markFilledClaims, placesOf, planData, replacedData } from './data/planData';
+import { markFilledClaims, placesOf, planData, replacedData } from './data/planData';
 import { fallbackLines } from './data/planDatabases';
 import type { ListedFolders } from './data/savedFiles';
 import { prepareWriters, verifyData } from './data/verifyData';
-import { DataWriter, linkWorkloads } from './data/writeData';
+import { linkWorkloads } from './data/writeData';
 import { guardStarts, unknownMarkLines } from './data/startGuard';
-import { changesOf, overwrites, unwrittenResults } from './changes';
-import { checkRestored, notRunningLines, type Restored } from './check/checkRestored';
+import { changesOf, overwrites } from './changes';
+import { notRunningLines } from './check/checkRestored';
 import { assertValidChoices, newNamespaces } from './choices';
 import { readChosen } from './chosenObjects';
 import { Cluster } from '../cluster/cluster';
@@ -43,200 +46,159 @@ import { isRenamed, renamed } from './rename/rename';
 import { HelmReleases } from './helmReleases';
 import { archiveSource } from './sources';
 import { isWritten, type Step } from './step';
-import { writeSteps } from './write/writeSteps';
+import { applyPlan } from './applyPlan';
 import { missingData, foreignData } from './check/missingData';
 import { workloadOfUser } from '../data/site/workloads';
 import { processorLines } from './plan/processors';
 import { settingLines } from './plan/readers';
 
-/** The core plans again under the lock, with the same adapter that then writes. */
-export function objectRestore(
+export function openRestore(
   connections: KubernetesConnections,
   loadFormats: LoadFormats | undefined,
-): Pick<ItemisedAdapter, 'planChanges' | 'applyChanges' | 'verifyData'> {
-  let planned: Step[] = [];
-  let dataPlan: DataPlan | undefined;
-  let expected: Pick<Restored, 'restarted' | 'missingData'> = {
-    restarted: [],
-    missingData: new Map(),
+  request: ItemisedRequest,
+): OpenedRestore {
+  return {
+    verifyData: async (changes, context) =>
+      verifyData(await DataRun.open(connections, context), { ...request, changes }),
+    plan: (context) => planObjects(connections, loadFormats, request, context),
   };
-  let helm: HelmReleases | undefined;
-  const restore: ReturnType<typeof objectRestore> = {
-    async planChanges(
-      { open, content, choices, safetyBackup, data, cachedReads, listings },
-      context,
-    ) {
-      assertValidChoices(choices);
-      const patches = await Patches.read(choices);
-      const { only = [] } = choices;
-      const namespaces = newNamespaces(choices);
-      const client = await connections.client();
-      const { server, uid = '' } = await readIdentity(client, 'default', context.signal);
-      const clusterId = `${server} ${uid}`.trim();
-      connections.helpers.takeOver(clusterId, cachedReads);
-      const { resources } = await discover(client, context.signal);
-      const configured = selectionOf(connections.settings, resources);
+}
 
-      context.progress({ phase: 'Reading the selected objects from the backup' });
-      const selection = new DataSelection(choices);
-      const stream = await open();
-      const snapshot =
-        content.format === 'etcd' && loadFormats
-          ? new (await import('./etcdSource')).EtcdSource(stream, connections, await loadFormats())
-          : undefined;
-      const { objects, names, excepted, records, savedSettings, ...backup } = await readChosen(
-        snapshot?.read ?? archiveSource(stream),
-        choices.only,
-        choices.except,
-        selection.claims,
-      );
-      const sources = renamed(patches.apply(objects), namespaces);
-      const target = await readTarget(client, backup, sources, context.signal);
-      const isOriginal = isSameCluster(backup.header.cluster, target) === true;
-      for (const source of sources) source.isCopy = !isOriginal || isRenamed(source);
-      const stored = backup.summary.data;
-      patches.applyToDumps(stored);
-      if (stored) markFilledClaims(sources, stored, selection);
-      helm = new HelmReleases(client, connections.settings.kubeconfig);
-      await helm.adapt(sources, records, context.signal);
-      const { steps, items } = await planSteps(client, sources, choices, context);
-      items.push(...helm.review(steps));
-      planned = steps;
-      if (stored && !data)
-        throw resticErrors.noRepository({
-          message: 'The data of this backup is in repositories that are not next to its file.',
-        });
-      const cluster = new Cluster(client, context.signal, 'dryRun');
-      const run = await DataRun.open(connections, context);
-      const listed: ListedFolders = { folders: new Map(), listings: { ...listings } };
-      const planning = { cluster, run, choices, listed, records: connections.records };
-      dataPlan = stored && data && (await planData(stored, steps, { ...planning, data }));
-      if (dataPlan && data) await prepareWriters(dataPlan.fills, { run, data });
-      if (dataPlan) linkWorkloads(dataPlan, steps);
-      const written = await guardStarts(
-        cluster,
-        connections.records,
+async function planObjects(
+  connections: KubernetesConnections,
+  loadFormats: LoadFormats | undefined,
+  request: ItemisedRequest,
+  context: RunContext,
+): Promise<ItemisedPlan> {
+  const { open, content, choices, safetyBackup, data, cachedReads, listings } = request;
+  assertValidChoices(choices);
+  const patches = await Patches.read(choices);
+  const { only = [] } = choices;
+  const namespaces = newNamespaces(choices);
+  const client = await connections.client();
+  const { server, uid = '' } = await readIdentity(client, 'default', context.signal);
+  const clusterId = `${server} ${uid}`.trim();
+  connections.helpers.takeOver(clusterId, cachedReads);
+  const { resources } = await discover(client, context.signal);
+  const configured = selectionOf(connections.settings, resources);
+
+  context.progress({ phase: 'Reading the selected objects from the backup' });
+  const selection = new DataSelection(choices);
+  const stream = await open();
+  const snapshot =
+    content.format === 'etcd' && loadFormats
+      ? new (await import('./etcdSource')).EtcdSource(stream, connections, await loadFormats())
+      : undefined;
+  const { objects, names, excepted, records, savedSettings, ...backup } = await readChosen(
+    snapshot?.read ?? archiveSource(stream),
+    choices.only,
+    choices.except,
+    selection.claims,
+  );
+  const sources = renamed(patches.apply(objects), namespaces);
+  const target = await readTarget(client, backup, sources, context.signal);
+  const isOriginal = isSameCluster(backup.header.cluster, target) === true;
+  for (const source of sources) source.isCopy = !isOriginal || isRenamed(source);
+  const stored = backup.summary.data;
+  patches.applyToDumps(stored);
+  if (stored) markFilledClaims(sources, stored, selection);
+  const helm = new HelmReleases(client, connections.settings.kubeconfig);
+  await helm.adapt(sources, records, context.signal);
+  const { steps, items } = await planSteps(client, sources, choices, context);
+  items.push(...helm.review(steps));
+  if (stored && !data)
+    throw resticErrors.noRepository({
+      message: 'The data of this backup is in repositories that are not next to its file.',
+    });
+  const cluster = new Cluster(client, context.signal, 'dryRun');
+  const run = await DataRun.open(connections, context);
+  const listed: ListedFolders = { folders: new Map(), listings: { ...listings } };
+  const planning = { cluster, run, choices, listed, records: connections.records };
+  const dataPlan = stored && data && (await planData(stored, steps, { ...planning, data }));
+  if (dataPlan && data) await prepareWriters(dataPlan.fills, { run, data });
+  if (dataPlan) linkWorkloads(dataPlan, steps);
+  const written = await guardStarts(
+    cluster,
+    connections.records,
+    steps,
+    placesOf(dataPlan ?? {}, steps),
+  );
+  const expected = {
+    restarted: written.users.flatMap((user) => workloadOfUser(user) ?? []),
+    missingData: new Map([
+      ...missingData(steps, backup.summary.gaps, choices),
+      ...foreignData(dataPlan?.fills ?? [], choices),
+    ]),
+  };
+  const { fills = [], reloads = [], loads = [], items: dataItems = [] } = dataPlan ?? {};
+  const lacksSecrets =
+    safetyBackup !== undefined && (safetyBackup.encryption?.kind ?? 'none') === 'none';
+  const exceptedIds = new Set(excepted.map(({ id }) => id));
+  const changes = [
+    ...changesOf(
+      steps.filter(({ id }) => !exceptedIds.has(id)),
+      names,
+      only,
+      (ref) => isSelected(configured, ref) && !(lacksSecrets && ref.resource === 'secrets'),
+    ),
+    ...[...fills, ...reloads].flatMap((one) => one.changes),
+    ...loads.map(({ change }) => change),
+    ...excepted.map((one): ResourceChange => ({
+      ...one,
+      action: 'leave',
+      chosen: false,
+    })),
+  ];
+  const pathsOf = (some: Step[]) => some.map(({ ref }) => pathOf(ref));
+  return {
+    items: applicableLines(
+      // They begin with what a copy would take over.
+      ...items,
+      lacksSecrets && secretsBlocker(steps),
+      ...steps.filter((step) => isWritten(step) && exceptedIds.has(step.id)).map(neededBlocker),
+      notFoundWarning(only, changes, snapshot?.unreadablePaths),
+      ...(snapshot?.lines(steps, choices) ?? []),
+      ...backupLines(backup, target, { steps, choices, client }),
+      ...(await processorLines(cluster, backup.processors, {
         steps,
-        placesOf(dataPlan ?? {}, steps),
-      );
-      expected = {
-        restarted: written.users.flatMap((user) => workloadOfUser(user) ?? []),
-        missingData: new Map([
-          ...missingData(steps, backup.summary.gaps, choices),
-          ...foreignData(dataPlan?.fills ?? [], choices),
-        ]),
-      };
-      const { fills = [], reloads = [], loads = [], items: dataItems = [] } = dataPlan ?? {};
-      const lacksSecrets =
-        safetyBackup !== undefined && (safetyBackup.encryption?.kind ?? 'none') === 'none';
-      const exceptedIds = new Set(excepted.map(({ id }) => id));
-      const changes = [
-        ...changesOf(
-          steps.filter(({ id }) => !exceptedIds.has(id)),
-          names,
-          only,
-          (ref) => isSelected(configured, ref) && !(lacksSecrets && ref.resource === 'secrets'),
-        ),
-        ...[...fills, ...reloads].flatMap((one) => one.changes),
-        ...loads.map(({ change }) => change),
-        ...excepted.map((one): ResourceChange => ({
-          ...one,
-          action: 'leave',
-          chosen: false,
-        })),
-      ];
-      const pathsOf = (some: Step[]) => some.map(({ ref }) => pathOf(ref));
-      return {
-        items: applicableLines(
-          // They begin with what a copy would take over.
-          ...items,
-          lacksSecrets && secretsBlocker(steps),
-          ...steps.filter((step) => isWritten(step) && exceptedIds.has(step.id)).map(neededBlocker),
-          notFoundWarning(only, changes, snapshot?.unreadablePaths),
-          ...(snapshot?.lines(steps, choices) ?? []),
-          ...backupLines(backup, target, { steps, choices, client }),
-          ...(await processorLines(cluster, backup.processors, {
-            steps,
-            writesFiles: fills.some((one) => one.changes.some(isActiveChange)),
-          })),
-          interruptedWarning(await interruptedWork(connections), connections.name),
-          ...patches.lines(steps),
-          ...dataItems,
-          ...(await settingLines(cluster, { steps, restarted: expected.restarted, savedSettings })),
-          ...unknownMarkLines(steps),
-          ...fallbackLines(fills, written.records),
-          ...(changes.some(isActiveChange) ? [] : await notRunningLines(cluster, steps, context)),
-        ),
-        changes,
-        choices: patches.choices,
-        data: written,
-        conflictPolicies: SKIP_BY_DEFAULT,
-        clusterId,
-        ...(dataPlan && {
-          listings: listed.listings,
-          // Earlier reads keep their time.
-          cachedReads: {
-            ...run.helpers.readsOf(clusterId, context.clock.now().getTime()),
-            ...cachedReads,
-          },
-        }),
-        safety: safetyScopeOf({
-          created: pathsOf(steps.filter((step) => isWritten(step) && !overwrites(step))),
-          overwritten: [
-            ...pathsOf(steps.filter(overwrites)),
-            ...(dataPlan ? replacedData(dataPlan) : []),
-          ],
-        }),
-      };
-    },
-
-    verifyData: async (request, context) =>
-      verifyData(await DataRun.open(connections, context), request),
-
-    async applyChanges({ stream, changes, choices, data, replacement, reportProgram }, context) {
-      // The stream fails if the backup is no longer the planned one, so it is read to its end before any write.
-      await finished(stream.resume());
-      const client = await connections.client();
-      const results = unwrittenResults(changes);
-      const seconds = connections.settings.claims?.startSeconds;
-      const writer =
-        dataPlan &&
-        data &&
-        replacement &&
-        new DataWriter(dataPlan, {
-          run: await DataRun.open(connections, context),
-          choices,
-          data,
-          replacement,
-        });
-      await writer?.checkStopped();
-      await writer?.adoptHeld(planned);
-      const soFar = () => [...results, ...(writer?.results ?? [])];
-      try {
-        await writeSteps(
-          client,
-          planned,
-          ({ id }, { result, ...rest }) =>
-            results.push({ id, result: result === 'conflict' ? 'failed' : result, ...rest }),
-          context,
-          { data: writer, seconds },
-        );
-        await writer?.finish();
-        const restored = { ...expected, steps: planned, seconds, reportProgram };
-        const started = await checkRestored(client, restored, soFar(), context);
-        const checked = (await writer?.check(started)) ?? started;
-        return helm?.addWarnings(checked) ?? checked;
-      } catch (error) {
-        // Each object has its result by now, but data gets a result only when its write ends.
-        const reported = new Set(soFar().map(({ id }) => id));
-        const all = [...soFar(), ...unknownResults(changes.filter(({ id }) => !reported.has(id)))];
-        throw isCancellation(error)
-          ? cancelledAfter(all)
-          : rewordError(error, () => ({ changes: all }));
-      }
-    },
+        writesFiles: fills.some((one) => one.changes.some(isActiveChange)),
+      })),
+      interruptedWarning(await interruptedWork(connections), connections.name),
+      ...patches.lines(steps),
+      ...dataItems,
+      ...(await settingLines(cluster, { steps, restarted: expected.restarted, savedSettings })),
+      ...unknownMarkLines(steps),
+      ...fallbackLines(fills, written.records),
+      ...(changes.some(isActiveChange) ? [] : await notRunningLines(cluster, steps, context)),
+    ),
+    changes,
+    choices: patches.choices,
+    data: written,
+    conflictPolicies: SKIP_BY_DEFAULT,
+    clusterId,
+    ...(dataPlan && {
+      listings: listed.listings,
+      // Earlier reads keep their time.
+      cachedReads: {
+        ...run.helpers.readsOf(clusterId, context.clock.now().getTime()),
+        ...cachedReads,
+      },
+    }),
+    safety: safetyScopeOf({
+      created: pathsOf(steps.filter((step) => isWritten(step) && !overwrites(step))),
+      overwritten: [
+        ...pathsOf(steps.filter(overwrites)),
+        ...(dataPlan ? replacedData(dataPlan) : []),
+      ],
+    }),
+    apply: (access, applying) =>
+      applyPlan(
+        connections,
+        { ...request, steps, changes, dataPlan, helm, expected },
+        access,
+        applying,
+      ),
   };
-  return restore;
 }
 
 function secretsBlocker(steps: readonly Step[]): PlanLine | false {
@@ -283,6 +245,7 @@ function notFoundWarning(
       'kubernetes.notInBackup',
       `The backup does not contain ${truncatedListText(missing)}`,
       'Check the name, or select another backup.',
+      { isLack: true },
     )
   );
 }

@@ -1,15 +1,11 @@
 import type { Readable } from 'node:stream';
-import type { ChangeResult, RestoreChoices } from '../../../core/model/model';
+import type { RestoreChoices } from '../../../core/model/model';
 import type { ObjectChange } from '../../../core/model/changeTypes';
 import { info } from '../../../core/model/planLines';
-import type { ItemisedAdapter, ItemisedPlan, ObjectVisitor, RunContext } from '../../../core/ports';
+import type { ItemisedPlan, ItemisedRequest, ObjectVisitor, RunContext } from '../../../core/ports';
 import { isActiveChange, REPLACE_BY_DEFAULT } from '../../../core/model/restoreChoices';
-import {
-  changeAt,
-  impossibleChange,
-  plannedChange,
-  writeChanges,
-} from '../../shared/objects/changes';
+import { changeAt, impossibleChange, plannedChange } from '../../shared/objects/changes';
+import { carryOut, type ObjectStep } from '../../shared/objects/steps';
 import { Selection, walkObjects } from '../../shared/objects/selection';
 import type { NomadClient } from '../api/client';
 import { NomadWalker } from '../contents/walker';
@@ -22,11 +18,11 @@ import { ObjectWriter } from './writer';
 /** Plans a restore of the selected objects, and of their namespaces if those are missing. */
 export async function planObjects(
   client: NomadClient,
-  { content, choices, open }: Parameters<ItemisedAdapter['planChanges']>[0],
+  { content, choices, open }: ItemisedRequest,
   context: RunContext,
 ): Promise<ItemisedPlan> {
   context.progress({ phase: 'Reading the selected objects from the backup' });
-  const { kinds, objects } = await readSelected(await open(), choices);
+  const { kinds, objects } = await readSelected(await open('verified'), choices);
   const access = { client, signal: context.signal };
   const checks = new ObjectChecks(access, (path) => objects.get(path), choices.accept);
   const changes = new Map<string, ObjectChange>();
@@ -56,8 +52,17 @@ export async function planObjects(
         lacksClaims: checked?.lacksClaims,
       });
   }
+  const writer = new ObjectWriter(access);
+  const steps = [...changes.values()]
+    .sort((a, b) => rankOf(a.kind) - rankOf(b.kind))
+    .map((change): ObjectStep => {
+      const object = objects.get(change.id);
+      if (object === undefined) return { change };
+      const write = () => writer.write(change.id, object, Number(change.version ?? 0));
+      return { change, object: { write, compare: () => object.compare(access, true) } };
+    });
   return {
-    changes: [...changes.values()].sort((a, b) => rankOf(a.kind) - rankOf(b.kind)),
+    changes: steps.map(({ change }) => change),
     conflictPolicies: REPLACE_BY_DEFAULT,
     items: [
       ...(await checks.planLines(writes, [content])),
@@ -72,20 +77,8 @@ export async function planObjects(
         "A job's variables are restored only if you select them too.",
       ),
     ],
+    apply: (_, applying) => carryOut(steps, applying),
   };
-}
-
-/** Applies the plan, after the whole backup has been read and verified. */
-export async function restoreObjects(
-  client: NomadClient,
-  { choices, stream, changes }: Parameters<ItemisedAdapter['applyChanges']>[0],
-  context: RunContext,
-): Promise<ChangeResult[]> {
-  const { objects } = await readSelected(stream, choices);
-  const writer = new ObjectWriter({ client, signal: context.signal });
-  const write = (object: NomadObject, { id, version }: ObjectChange) =>
-    writer.write(id, object, Number(version ?? 0));
-  return writeChanges(changes, objects, write, context);
 }
 
 function changeOf(path: string, checked: CheckedObject, choices: RestoreChoices): ObjectChange {
@@ -119,8 +112,8 @@ function otherChange(
 }
 
 /** `kinds` has the selected paths. `objects` has those that can be written, all namespaces, and the variables that selected jobs read. */
-async function readSelected(snapshot: Readable, { only }: RestoreChoices) {
-  const selection = new Selection(only);
+async function readSelected(snapshot: Readable, choices: RestoreChoices) {
+  const selection = new Selection(choices);
   const kinds = new Map<string, string>();
   const objects = new Map<string, NomadObject>();
   // A snapshot has its jobs before its variables.

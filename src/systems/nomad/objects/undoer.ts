@@ -84,10 +84,10 @@ async function prepare(access: Access, request: UndoRequest): Promise<PreparedUn
           );
           continue;
         }
-        const { warning, problem, ...outcome } = await (isDeleted
+        const { warning, problem, difference, ...outcome } = await (isDeleted
           ? writer.delete(path, object)
           : writer.write(path, object, index));
-        const message = [problem, warning].filter(Boolean).join(' ') || undefined;
+        const message = [problem, difference, warning].filter(Boolean).join(' ') || undefined;
         if (message !== undefined) log.warn(`${path}: ${message}`);
         report({ ...outcome, ...defined({ message }) });
       }

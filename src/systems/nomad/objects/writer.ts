@@ -1,7 +1,7 @@
 import { toErrorInfo } from '../../../core/errors';
 import { defined } from '../../../core/util/defined';
 import { truncatedListText } from '../../../text/figures';
-import type { WriteOutcome } from '../../shared/objects/changes';
+import type { WriteOutcome } from '../../shared/objects/steps';
 import { WriteAttempts } from '../../shared/objects/outcomes';
 import { CLAIMS_OF_NEW_JOB } from '../needs';
 import type { Access, NomadObject } from './object';
@@ -25,24 +25,18 @@ export class ObjectWriter {
     return this.#writes.attempt(path, () => object.delete(this.access));
   }
 
-  async #compare(
-    object: NomadObject,
-    isNew: boolean,
-  ): Promise<{ warning?: string | undefined; problem?: string | undefined }> {
-    const claims = isNew && object.hasStickyVolumes ? [CLAIMS_OF_NEW_JOB] : [];
+  async #compare(object: NomadObject, isNew: boolean) {
+    const warning = isNew && object.hasStickyVolumes ? CLAIMS_OF_NEW_JOB : undefined;
     try {
       const { index, differences, unplaced = [] } = await object.compare(this.access, true);
-      if (index === 0) return { warning: 'It was written, but no longer exists.' };
+      if (index === 0) return { difference: 'It was written, but no longer exists.' };
       const all = [...differences, ...(object.missingParts?.() ?? [])];
-      const differs =
-        all.length === 0 ? [] : [`It differs from the backup: ${truncatedListText(all)}.`];
-      return {
-        warning: [...differs, ...claims].join(' ') || undefined,
-        problem: unplaced.join(' ') || undefined,
-      };
+      const difference =
+        all.length === 0 ? undefined : `It differs from the backup: ${truncatedListText(all)}.`;
+      return { warning, difference, problem: unplaced.join(' ') || undefined };
     } catch (error) {
-      const failure = `It was written, but not compared with the backup. ${toErrorInfo(error).message}`;
-      return { warning: [failure, ...claims].join(' ') };
+      const difference = `It was written, but not compared with the backup. ${toErrorInfo(error).message}`;
+      return { warning, difference };
     }
   }
 }

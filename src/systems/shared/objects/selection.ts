@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { coreErrors } from '../../../core/errors';
-import type { ItemSelector } from '../../../core/model/model';
+import type { RestoreChoices } from '../../../core/model/model';
+import { selectorsOf } from '../../../core/operations/undo/selection';
 import type { ObjectVisitor, ObjectWalker, WalkedObject } from '../../../core/ports';
 
 /** Limited, because all selected objects are kept in memory. */
@@ -8,16 +9,18 @@ const MAX_SELECTION_BYTES = 64 * 1024 * 1024;
 
 /** The objects of a snapshot that were selected for a restore. */
 export class Selection {
-  /** Those that end with `/` are folders. */
-  readonly #paths: readonly string[];
+  readonly #paths: ReadonlySet<string>;
+  readonly #isExact: boolean;
   #bytes = 0;
 
-  constructor(only: readonly ItemSelector[] = []) {
-    this.#paths = only.map(({ kind, name }) => `${kind}/${name}`);
+  constructor({ only = [], isExact = false }: RestoreChoices) {
+    this.#paths = new Set(only.map(({ kind, name }) => `${kind}/${name}`));
+    this.#isExact = isExact;
   }
 
   has(path: string): boolean {
-    return this.#paths.some((one) => path === one || (one.endsWith('/') && path.startsWith(one)));
+    const selectors = this.#isExact ? [path] : selectorsOf(path);
+    return selectors.some((selector) => this.#paths.has(selector));
   }
 
   /** Counts an object that is kept in memory. @throws `core.unsupported` */

@@ -1,5 +1,11 @@
 import { defined } from '../../../core/util/defined';
-import { hasCode, isCancellation, coreErrors, messageOf } from '../../../core/errors';
+import {
+  hasCode,
+  isCancellation,
+  coreErrors,
+  messageOf,
+  unlessCancelled,
+} from '../../../core/errors';
 import type { RunContext, ProgressUpdate } from '../../../core/ports';
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { capitalised } from '../../../text/figures';
@@ -85,12 +91,16 @@ export async function followActivities(
 ): Promise<UpsunActivity[]> {
   // The requested activity comes before those of integrations, as in the vendor's command line.
   const isIntegration = ({ type }: UpsunActivity) => type.startsWith('integration.');
-  const ordered = [
-    ...activities.filter((a) => !isIntegration(a)),
-    ...activities.filter(isIntegration),
-  ];
   const ended: UpsunActivity[] = [];
-  for (const activity of ordered) ended.push(await followActivity(api, task, activity));
+  for (const activity of activities.filter((started) => !isIntegration(started)))
+    ended.push(await followActivity(api, task, activity));
+  for (const activity of activities.filter(isIntegration)) {
+    const failed = (why: string) =>
+      task.context.log.warn(
+        `An integration has failed, which does not affect ${task.what}. ${why}`,
+      );
+    await followActivity(api, task, activity).catch(unlessCancelled(failed));
+  }
   return ended;
 }
 

@@ -1,7 +1,7 @@
 import pLimit from 'p-limit';
 import { isCancellation, toErrorInfo, unlessCancelled } from '../../../core/errors';
-import type { HostedBackup, HostedListing } from '../../../core/model/model';
-import type { RunContext } from '../../../core/ports';
+import type { HostedRef, HostedBackup, HostedListing } from '../../../core/model/model';
+import type { PlatformRestore, RunContext } from '../../../core/ports';
 import { asError } from '../../../core/util/catchErrors';
 import { toHostedBackup, newestFirst, activityToHostedBackup } from './backupState';
 import type { UpsunConnections } from '../api/connections';
@@ -142,4 +142,19 @@ function findRestoreActivity(
   return activities.find(
     ({ type, payload }) => type === RESTORE_ACTIVITY && payload?.backup_name === id,
   );
+}
+
+export async function listUpsunRestores(
+  upsun: UpsunConnections,
+  { id }: HostedRef,
+  { signal }: RunContext,
+): Promise<PlatformRestore[]> {
+  const api = await upsun.api();
+  const all = await api.activities({ types: [RESTORE_ACTIVITY], count: MAX_ACTIVITIES }, signal);
+  return all
+    .filter(({ payload }) => payload?.backup_name === id)
+    .map((activity) => {
+      const ended = activity.result === 'success' ? 'done' : 'failed';
+      return { id: activity.id, state: isRunning(activity) ? 'running' : ended };
+    });
 }

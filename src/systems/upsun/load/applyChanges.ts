@@ -1,6 +1,13 @@
 import { coreErrors, messageOf, rewordError } from '../../../core/errors';
 import type { ChangeResult } from '../../../core/model/model';
-import type { ItemisedAdapter, PlaceAccess, PlaceWrite, RunContext } from '../../../core/ports';
+import type { PlannedChange } from '../../../core/model/plan';
+import type {
+  ItemisedRequest,
+  PlaceAccess,
+  PlaceWrite,
+  RunContext,
+  WriteAccess,
+} from '../../../core/ports';
 import { isActiveChange } from '../../../core/model/restoreChoices';
 import { defined } from '../../../core/util/defined';
 import type { UpsunConnections } from '../api/connections';
@@ -25,19 +32,19 @@ const IN_USE: PlaceAccess = {
 export async function applyExportChanges(
   upsun: UpsunConnections,
   {
-    stream,
+    open,
     changes,
     choices,
     replacement,
     content: report,
-  }: Parameters<ItemisedAdapter['applyChanges']>[0],
+  }: ItemisedRequest & WriteAccess & { changes: readonly PlannedChange[] },
   context: RunContext,
 ): Promise<ChangeResult[]> {
   const active = changes.filter(isActiveChange).map(({ id }) => id);
   const results = changes
     .filter((change) => change.chosen && !isActiveChange(change))
     .map(({ id }): ChangeResult => ({ id, result: 'left' }));
-  const cursor = new ExportCursor(stream, active);
+  const cursor = new ExportCursor(await open('verified'), active);
   const head = await cursor.head();
   const environment = await ensureEnvironmentReady(
     await upsun.api(),

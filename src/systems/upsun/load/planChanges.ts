@@ -1,11 +1,6 @@
 import type { PlanLine, PlannedChange } from '../../../core/model/plan';
 import { applicableLines, blocker, warning } from '../../../core/model/planLines';
-import type {
-  ItemisedAdapter,
-  ItemisedPlan,
-  ItemisedRequest,
-  RunContext,
-} from '../../../core/ports';
+import type { ItemisedPlan, ItemisedRequest, RunContext } from '../../../core/ports';
 import {
   isActiveChange,
   selectorOfId,
@@ -21,6 +16,7 @@ import type { ExportHead } from '../archive/layout';
 import { readHead } from '../archive/reader';
 import { listRecords } from '../export/records';
 import { surveyEnvironment } from '../export/survey';
+import { applyExportChanges } from './applyChanges';
 import { sparedLine, sparedMounts } from './nestedMounts';
 import { planContent, type ContentPlan } from './planData';
 import { targetEnvironment } from './targetEnvironment';
@@ -29,7 +25,7 @@ import { planVariable, variableLines } from './variableChanges';
 /** Plans the restore of an export. Its choices name the target, so that finishing it later writes to the same one. */
 export async function planExportRestore(
   upsun: UpsunConnections,
-  request: Parameters<ItemisedAdapter['planChanges']>[0],
+  request: ItemisedRequest,
   context: RunContext,
 ): Promise<ItemisedPlan> {
   const api = await upsun.api();
@@ -49,6 +45,7 @@ export async function planExportRestore(
   const changes = [...contents.flatMap((plan) => plan.changes), ...variables];
   const places = contents.flatMap(({ place }) => place ?? []);
   const twice = places.find((place, at) => places.findIndex((other) => other.id === place.id) < at);
+  const choices = withAnswer(request.choices, 'target', id);
   const written = variables.filter(isActiveChange);
   const saved = [
     ...places.flatMap(({ savedAs }) => savedAs ?? []),
@@ -80,12 +77,14 @@ export async function planExportRestore(
       ...variableLines(variables, planning.survey, request.safetyBackup, request.choices.accept),
     ),
     changes,
-    choices: withAnswer(request.choices, 'target', id),
+    choices,
     conflictPolicies: REPLACE_BY_DEFAULT,
     safety: { only: saved.map(selectorOfId) },
     safetyOn: id,
     data: { places, users: [], records: await listRecords(api, context.signal) },
     clusterId: api.projectId,
+    apply: ({ replacement }, applying) =>
+      applyExportChanges(upsun, { ...request, choices, changes, replacement }, applying),
   };
 }
 

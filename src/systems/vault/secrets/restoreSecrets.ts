@@ -1,9 +1,10 @@
 import { finished } from 'node:stream/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { coreErrors } from '../../../core/errors';
+import { coreErrors, messageOf } from '../../../core/errors';
 import type { ChangeResult, ItemSelector } from '../../../core/model/model';
 import { blocker } from '../../../core/model/planLines';
-import type { ItemisedAdapter } from '../../../core/ports';
+import type { PlannedChange } from '../../../core/model/plan';
+import type { ItemisedPlan, ItemisedRequest, RunContext } from '../../../core/ports';
 import { isActiveChange, SKIP_BY_DEFAULT } from '../../../core/model/restoreChoices';
 import { defined } from '../../../core/util/defined';
 import type { Environment } from '../../shared/http/settings';
@@ -31,84 +32,92 @@ const AUTO_UNSEAL = blocker(
   'Restore the whole backup into a separate Vault that can reach only the key service, and read the secret there. A restored Vault revokes expired leases in each database that it can reach.',
 );
 
-/** Restores single KV secrets. `applyChanges` writes what the last `planChanges` has read, so no plan contains a value. */
-export function secretRestorer(
+/** Plans the restore of single KV secrets. Only its steps have their values. */
+export async function planSecrets(
   cluster: VaultCluster,
   env: Environment,
-): Pick<ItemisedAdapter, 'planChanges' | 'applyChanges'> {
-  const steps = new Map<string, SecretStep>();
+  { content, choices, open }: ItemisedRequest,
+  context: RunContext,
+): Promise<ItemisedPlan> {
+  const { signal } = context;
+  const names = [...new Set(choices.only?.map(secretName))];
+  if (Object.keys(choices.rename ?? {}).length > 0)
+    throw coreErrors.unsupported({
+      message: "A secret can't be restored under another name.",
+      next: 'Restore it under its own name.',
+    });
+  const facts = vaultFactsOf(content);
+  if (usesAutoUnseal(facts)) {
+    const changes = names.map((name) =>
+      impossibleChange(name, choices, 'autoUnseal', 'The snapshot uses auto-unseal'),
+    );
+    return { items: [AUTO_UNSEAL], changes };
+  }
+  const host = { system: cluster.target.product.id, env };
+  await checkServerHost(host);
+  const keys = await askSnapshotKeys(facts, context);
+  if (keys === undefined)
+    throw vaultErrors.keysNeeded({
+      message: 'A secret can be read from a backup only with the unseal keys.',
+    });
+  const savedSecrets = await readSavedSecrets(host, { open, keys, names }, context);
+  const leader = await cluster.leader(signal);
+  const planned: PlannedSecret[] = [];
+  for (const [name, saved] of savedSecrets) {
+    const path = splitVersion(name).name;
+    const now = await readLive(leader, path, signal);
+    if (typeof saved === 'string')
+      planned.push({ change: impossibleChange(name, choices, 'notInBackup', saved) });
+    else if (typeof now === 'string')
+      planned.push({ change: impossibleChange(name, choices, 'denied', now) });
+    else {
+      const step = { selector: name, name: path, saved, ...now };
+      planned.push({ change: await planSecret(step, choices, keys, signal), step });
+    }
+  }
+  const { clusterId } = await readSealStatus(leader, signal);
   return {
-    async planChanges({ content, choices, open }, context) {
-      const { signal } = context;
-      const names = [...new Set(choices.only?.map(secretName))];
-      if (Object.keys(choices.rename ?? {}).length > 0)
-        throw coreErrors.unsupported({
-          message: "A secret can't be restored under another name.",
-          next: 'Restore it under its own name.',
-        });
-      const facts = vaultFactsOf(content);
-      if (usesAutoUnseal(facts)) {
-        const changes = names.map((name) =>
-          impossibleChange(name, choices, 'autoUnseal', 'The snapshot uses auto-unseal'),
-        );
-        return { items: [AUTO_UNSEAL], changes };
-      }
-      const host = { system: cluster.target.product.id, env };
-      await checkServerHost(host);
-      const keys = await askSnapshotKeys(facts, context);
-      if (keys === undefined)
-        throw vaultErrors.keysNeeded({
-          message: 'A secret can be read from a backup only with the unseal keys.',
-        });
-      const savedSecrets = await readSavedSecrets(host, { open, keys, names }, context);
-      const leader = await cluster.leader(signal);
-      const changes = [];
-      steps.clear();
-      for (const [name, saved] of savedSecrets) {
-        const path = splitVersion(name).name;
-        const now = await readLive(leader, path, signal);
-        if (typeof saved === 'string')
-          changes.push(impossibleChange(name, choices, 'notInBackup', saved));
-        else if (typeof now === 'string')
-          changes.push(impossibleChange(name, choices, 'denied', now));
-        else {
-          const step = { selector: name, name: path, saved, ...now };
-          steps.set(name, step);
-          changes.push(await planSecret(step, choices, keys, signal));
-        }
-      }
-      const { clusterId } = await readSealStatus(leader, signal);
-      return {
-        items: [],
-        changes,
-        conflictPolicies: SKIP_BY_DEFAULT,
-        ...defined({ clusterId }),
-      };
-    },
-
-    async applyChanges({ stream, changes }, { signal }) {
+    items: [],
+    changes: planned.map(({ change }) => change),
+    conflictPolicies: SKIP_BY_DEFAULT,
+    ...defined({ clusterId }),
+    async apply(_, applying) {
       // The stream ends only if the backup is the one that was planned with.
-      await finished(stream.resume());
-      const results: ChangeResult[] = [];
-      for (const change of changes.filter(({ chosen }) => chosen)) {
-        const { id, name, action, reason } = change;
-        const step = steps.get(name);
-        if (step === undefined || action === 'cannot')
-          results.push({ id, result: 'failed', ...defined({ message: reason }) });
-        else if (action === 'leave') results.push({ id, result: 'left' });
-        else if (isActiveChange(change)) {
-          const outcome = await writeSecret(step).then(
-            (message): Omit<ChangeResult, 'id'> =>
-              message === undefined ? { result: 'done' } : { result: 'failed', message },
-            failedWrite,
-          );
-          results.push({ id, ...outcome });
-          if (signal.aborted) throw cancelledAfter(results);
-        }
-      }
-      return results;
+      await finished((await open('verified')).resume());
+      return writeSecrets(planned, applying.signal);
     },
   };
+}
+
+interface PlannedSecret {
+  change: PlannedChange;
+  /** Absent if the secret can't be read. */
+  step?: SecretStep;
+}
+
+type Outcome = Omit<ChangeResult, 'id'>;
+
+async function writeSecrets(
+  planned: readonly PlannedSecret[],
+  signal: AbortSignal,
+): Promise<ChangeResult[]> {
+  const results: ChangeResult[] = [];
+  const equal: { result: ChangeResult; step: SecretStep }[] = [];
+  for (const { change, step } of planned.filter(({ change: { chosen } }) => chosen)) {
+    const { id, action, reason } = change;
+    if (step === undefined || action === 'cannot')
+      results.push({ id, result: 'failed', ...defined({ message: reason }) });
+    else if (action === 'leave') {
+      const result: ChangeResult = { id, result: 'left' };
+      results.push(result);
+      equal.push({ result, step });
+    } else if (isActiveChange(change)) {
+      results.push({ id, ...(await writeSecret(step).catch(failedWrite)) });
+      if (signal.aborted) throw cancelledAfter(results);
+    }
+  }
+  for (const { result, step } of equal) Object.assign(result, await compareSecret(step));
+  return results;
 }
 
 function secretName({ kind, name: typed }: ItemSelector): string {
@@ -137,16 +146,27 @@ async function readLive(
   return `The token needs "read" on ${[...paths].join(' and ')}`;
 }
 
-/** Returns what went wrong, if anything. */
-async function writeSecret(step: SecretStep): Promise<string | undefined> {
+async function writeSecret(step: SecretStep): Promise<Outcome> {
   const { name, mount, live, saved } = step;
   // Check-and-set covers neither KV 1 nor custom metadata.
-  if (!isDeepStrictEqual(await mount.read(name), live))
-    return 'it has changed since the plan was made, and was not written';
+  if (!isDeepStrictEqual(await mount.read(name), live)) {
+    const message = 'it has changed since the plan was made, and was not written';
+    return { result: 'failed', message };
+  }
   const parts = differingParts(step);
   if (parts.includes('data')) await mount.write(name, saved.data, live.version);
   if (parts.includes('metadata')) await mount.writeMetadata(name, saved.customMetadata);
   if (getsSettings(step)) await mount.writeSettings(name, saved.settings);
-  const differs = differingParts({ ...step, live: await mount.read(name) }).length > 0;
-  return differs ? 'it was written, but differs from the backup now' : undefined;
+  return { result: 'done', ...(await compareSecret(step)) };
+}
+
+async function compareSecret(step: SecretStep): Promise<Pick<Outcome, 'difference'>> {
+  try {
+    const parts = differingParts({ ...step, live: await step.mount.read(step.name) });
+    return parts.length === 0
+      ? {}
+      : { difference: `It differs from the backup: ${parts.join(', ')}.` };
+  } catch (error) {
+    return { difference: `It could not be compared. ${messageOf(error)}` };
+  }
 }

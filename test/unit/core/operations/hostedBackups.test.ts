@@ -115,6 +115,7 @@ class MockPlatform implements Adapter {
       return Promise.resolve({ ...kept, id: 'made', name: 'made' });
     },
     restore: {
+      list: () => Promise.resolve([]),
       plan: (_, request) => {
         this.note('planRestore', request);
         return Promise.resolve({ backup: this.held, items: [], ...this.lines });

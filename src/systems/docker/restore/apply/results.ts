@@ -79,6 +79,11 @@ export class RestoreResults {
       this.set({ ...found, problem: `${found.problem ?? ''} ${problem}`.trim() });
   }
 
+  addDifference(id: string, difference: string): void {
+    const found = this.byId.get(id);
+    if (found !== undefined) this.set({ ...found, difference });
+  }
+
   /** Marks all pending changes as not reached. */
   markRestNotReached(message: string): void {
     for (const { id } of this.chosen) this.notReached(id, message);
@@ -112,13 +117,31 @@ export function inactiveResult({ id, action, reason }: PlannedChange): ChangeRes
   return { id, result: 'left', ...defined({ message }) };
 }
 
+/** Only these can be compared by their definitions alone. */
+const DEFINED_KINDS = ['service', 'network', 'config'];
+
+/** Returns the IDs of the chosen definitions that are as in the backup. */
+export function equalObjects(
+  input: Omit<PlanInput, 'facts'>,
+  changes: readonly PlannedChange[],
+): string[] {
+  const isLeft = ({ chosen, action, kind, code }: PlannedChange) =>
+    chosen && action === 'leave' && code === undefined && DEFINED_KINDS.includes(kind);
+  const planned = new Set(changes.filter(isLeft).map(({ id }) => id));
+  if (planned.size === 0) return [];
+  const compared = compareObjects({ ...input, facts: { images: new Map(), contents: new Map() } });
+  return compared.flatMap(({ id, action }) => (planned.has(id) && action === 'leave' ? id : []));
+}
+
 /**
- * Plans again against the current state. An applied change that is still needed is marked as failed, with its
- * differences.
+ * Plans again against the current state. A change that is still needed is a difference.
+ *
+ * @param equal the IDs of the objects that needed no write
  */
 export function checkApplied(
   input: Omit<PlanInput, 'facts'>,
   active: readonly PlannedChange[],
+  equal: readonly string[],
   results: RestoreResults,
 ): void {
   const contents = new Map<string, VolumeState>();
@@ -131,13 +154,12 @@ export function checkApplied(
     contents.set(volumeStateId(id, targetId, input.source), 'same');
   }
   const replanned = compareObjects({ ...input, facts: { images: new Map(), contents } });
-  for (const { id } of active) {
-    const change = replanned.find((one) => one.id === id);
-    if (!results.isDone(id) || change === undefined || change.action === 'leave') continue;
+  const expected = new Set([...equal, ...results.doneIds()]);
+  for (const change of replanned) {
     // `watchStarts` reports a container that has ended since its start.
-    if (changesOnlyState(change)) continue;
+    if (!expected.has(change.id) || change.action === 'leave' || changesOnlyState(change)) continue;
     const differences = change.differences?.join(', ') ?? change.reason ?? 'it does not exist';
-    results.failed(id, `It was restored, but differs from the backup: ${differences}.`);
+    results.addDifference(change.id, `It differs from the backup: ${differences}.`);
   }
 }
 

@@ -1,13 +1,7 @@
 import pLimit from 'p-limit';
 import { coreErrors, isCancellation, messageOf, throwIfCancelled } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/model/plan';
-import type {
-  ItemisedAdapter,
-  RunContext,
-  PlaceAccess,
-  PlaceWrite,
-  Replacement,
-} from '../../../../core/ports';
+import type { RunContext, PlaceAccess, PlaceWrite } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { blockedPlaces } from '../../../../core/model/restoreRecord';
 import { loadsInto } from '../../changes/loads';
@@ -25,13 +19,10 @@ import type { LiveSecrets } from '../folders/targetFolders';
 import type { RestoreSource, Planning, TargetFacts } from '../../changes/model';
 import { emptyPlanning } from '../plan/planner';
 import { readTarget, type LiveTarget } from '../../changes/target';
+import type { ApplyRequest } from '../request';
 import { RestoreResults } from './results';
 import { NOT_IN_BACKUP } from '../../compose/projects/changeKinds';
 import { targetNodeFor } from '../../changes/targetNode';
-
-export type ApplyRequest = Parameters<ItemisedAdapter['applyChanges']>[0] & {
-  replacement: Replacement;
-};
 
 /** What all parts of a running restore share. */
 export class RunState {
@@ -41,8 +32,8 @@ export class RunState {
   readonly helpers: RunHelpers;
   /** Found before a machine's first folder is written, because that can change Compose files. */
   readonly liveSecrets: LiveSecrets = new Map();
+  source: RestoreSource;
   /** Set when the backup's head has been read. */
-  source!: RestoreSource;
   live!: LiveTarget;
   /** The places that were begun, by the IDs of their changes. */
   readonly writes = new Map<string, PlaceWrite>();
@@ -58,6 +49,7 @@ export class RunState {
     readonly request: ApplyRequest,
     readonly context: RunContext,
   ) {
+    this.source = request.source;
     this.results = new RestoreResults(request.changes);
     this.active = request.changes.filter(
       (one) => isActiveChange(one) && one.code !== NOT_IN_BACKUP,

@@ -6,14 +6,13 @@ import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { databaseDumpsOf, type DatabaseDump } from '../../archive/layout';
 import type { ContentSink } from '../../archive/walkArchive';
 import type { Planning } from '../../changes/model';
-import { buildRestoreSource } from '../../changes/source';
 import { readTarget, type LiveTarget } from '../../changes/target';
 import type { DockerConnections } from '../../cluster/connections';
 import { ensureDatabaseImage } from '../../data/databases/databaseContainer';
 import { walkBackup } from '../../data/incremental/restore/walkBackup';
 import { RunHelpers } from '../../helperContainers/runHelpers';
 import { RestoreResults } from '../apply/results';
-import type { ApplyRequest } from '../apply/runState';
+import type { ApplyRequest } from '../request';
 import { runningUsers } from '../places/runningUsers';
 import { loadSink, type LoadTarget } from './loadSink';
 import { locate, planningFor, singleDatabaseOf } from './planDatabases';
@@ -24,16 +23,16 @@ export async function applyDatabases(
   request: ApplyRequest,
   context: RunContext,
 ): Promise<ChangeResult[]> {
-  const { changes, choices, content, replacement } = request;
+  const { changes, choices, source, replacement } = request;
   const results = new RestoreResults(changes);
   const helpers = new RunHelpers(swarm.journals, 'restore', context.log);
   const live = await readTarget(await swarm.reach(context.signal, context.log), context);
   /** Several servers can share a place, which is complete only with all of them. */
   const writes = new Map<string, { write: PlaceWrite; ids: string[] }>();
-  let planning: Planning | undefined;
+  const planning = planningFor(source, live, choices);
 
-  const begin = async (dump: DatabaseDump, own: PlannedChange[], now: Planning) => {
-    const { on, place, ...found } = locateAgain(dump, now, live);
+  const begin = async (dump: DatabaseDump, own: PlannedChange[]) => {
+    const { on, place, ...found } = locateAgain(dump, planning, live);
     const image = await ensureDatabaseImage(on.engine, found.image, context);
     const beforeWriting = async () => {
       const write = await replacement.begin(place.id, {
@@ -54,16 +53,16 @@ export async function applyDatabases(
     } satisfies LoadTarget;
   };
 
-  const openSink = (folder: string, now: Planning): ContentSink | undefined => {
-    const dump = databaseDumpsOf(now.source.manifest).find((one) => one.folder === folder);
+  const openSink = (folder: string): ContentSink | undefined => {
+    const dump = databaseDumpsOf(source.manifest).find((one) => one.folder === folder);
     const own = changes.filter(
       (one) => isActiveChange(one) && `${one.id}/`.startsWith(`${dump?.id}/`),
     );
     if (dump === undefined || own.length === 0) return undefined;
-    const from = { source: now.source, choices, context };
+    const from = { source, choices, context };
     return loadSink(
       dump,
-      () => begin(dump, own, now),
+      () => begin(dump, own),
       from,
       (outcome) => {
         throwIfCancelled(context.signal);
@@ -78,11 +77,7 @@ export async function applyDatabases(
   };
 
   try {
-    await walkBackup(request, context, {
-      head: (head) =>
-        void (planning = planningFor(buildRestoreSource(head, content), live, choices)),
-      content: (folder) => planning && openSink(folder, planning),
-    });
+    await walkBackup(request, context, { content: openSink });
   } catch (error) {
     throwIfCancelled(context.signal);
     if (writes.size === 0) throw error;

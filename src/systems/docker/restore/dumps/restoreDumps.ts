@@ -4,11 +4,10 @@ import { defined } from '../../../../core/util/defined';
 import { isCancellation, toErrorInfo } from '../../../../core/errors';
 import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../../core/model/model';
 import type { EngineDumpChange } from '../../../../core/model/changeTypes';
-import type { PlannedChange } from '../../../../core/model/plan';
 import { info } from '../../../../core/model/planLines';
 import type {
-  ItemisedAdapter,
   ItemisedPlan,
+  ItemisedRequest,
   Replacement,
   RunContext,
 } from '../../../../core/ports';
@@ -22,8 +21,9 @@ import { dumpId, type SwarmManifest } from '../../archive/layout';
 import type { ContentSink } from '../../archive/walkArchive';
 import type { DockerConnections } from '../../cluster/connections';
 import { walkBackup } from '../../data/incremental/restore/walkBackup';
-import { assertContentUnchanged, buildRestoreSource } from '../../changes/source';
+import { assertContentUnchanged } from '../../changes/source';
 import { BLOCKER_CODES, type RestoreSource } from '../../changes/model';
+import type { WriteRequest } from '../request';
 import { DUMP_FOLDER_ANSWER, dumpFile, saveDump, findSaveProblem } from './saveDump';
 import { loadedPlace, readLiveTasks, type LiveTask } from './liveTasks';
 import { assertInputArrives, withCountedInput } from '../../../../databases/load/countedInput';
@@ -33,10 +33,10 @@ import { userCommand } from '../../../../databases/userCommand';
 
 const DUMP_KIND = 'dump';
 /** The code of a dump that the user's own command loads. */
-export const OWN_LOAD = 'ownLoad';
+const OWN_LOAD = 'ownLoad';
 
 type Dump = NonNullable<SwarmManifest['dumps']>[number];
-type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | 'content'>;
+type Request = Pick<ItemisedRequest, 'choices' | 'content'>;
 
 /**
  * The key of the plan's answer that overrides the load command. The command in the backup may be missing or outdated.
@@ -60,11 +60,6 @@ export function selectsOnlyDumps(only: readonly ItemSelector[] | undefined): boo
     message: 'Dumps and other objects can’t be restored together.',
     next: 'Restore the other objects first, then the dumps.',
   });
-}
-
-/** Whether these are the changes of `planDumps`. */
-export function areDumpChanges(changes: readonly PlannedChange[]): boolean {
-  return changes.some(({ kind }) => kind === DUMP_KIND);
 }
 
 /** Plans loading dumps into running services. Changes nothing. */
@@ -165,27 +160,18 @@ export async function planDumps(
 /** Loads dumps into running services, one after the other, while the backup is streamed. */
 export async function applyDumps(
   swarm: DockerConnections,
-  {
-    changes,
-    choices,
-    content,
-    stream,
-    data,
-    replacement,
-  }: Parameters<ItemisedAdapter['applyChanges']>[0],
+  { changes, choices, content, stream, data, replacement, source }: WriteRequest,
   context: RunContext,
 ): Promise<ChangeResult[]> {
   const targetFolder = choices.answers?.[DUMP_FOLDER_ANSWER] || undefined;
   const tasks = targetFolder === undefined ? await readLiveTasks(swarm, context) : undefined;
   const results = new Map<string, ChangeResult>();
-  let source: RestoreSource | undefined;
   try {
     await walkBackup({ stream, content, data }, context, {
-      head: (head) => void (source = buildRestoreSource(head, content)),
       content(folder) {
-        const dump = source?.manifest.dumps?.find((one) => one.folder === folder);
+        const dump = source.manifest.dumps?.find((one) => one.folder === folder);
         const change = changes.find(({ id }) => id === dump?.id);
-        if (source === undefined || dump === undefined || change === undefined) return undefined;
+        if (dump === undefined || change === undefined) return undefined;
         if (!isActiveChange(change)) return undefined;
         const expected = source.dumps.get(dump.id);
         const reportResult = (result: ChangeResult) => void results.set(dump.id, result);

@@ -2,9 +2,9 @@ import { perCaller } from '../../../../core/advice';
 import { coreErrors, isCancellation, toErrorInfo, messageOf } from '../../../../core/errors';
 import type { ChangeResult, ItemSelector } from '../../../../core/model/model';
 import type { EngineFileChange } from '../../../../core/model/changeTypes';
-import type { PlannedChange, PlanLine } from '../../../../core/model/plan';
+import type { PlanLine } from '../../../../core/model/plan';
 import { info } from '../../../../core/model/planLines';
-import type { ItemisedAdapter, ItemisedPlan, RunContext, PlaceWrite } from '../../../../core/ports';
+import type { ItemisedPlan, ItemisedRequest, RunContext, PlaceWrite } from '../../../../core/ports';
 import { isActiveChange, selectorOfId } from '../../../../core/model/restoreChoices';
 import { databaseFolderLines } from '../../../../core/operations/replace/relatedFiles';
 import { pathBytes } from '../../../../core/contents/pathName';
@@ -31,12 +31,10 @@ import { runningUsers } from '../places/runningUsers';
 import { usersToHold } from '../places/plannedData';
 import { NodeRestic } from '../../data/incremental/restore/nodeRestic';
 import { guardFiles } from './guardFiles';
-import { withTargetPaths } from '../folders/targetNames';
-import { moveFolders } from '../folders/moveFolders';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
 import { TargetFolders } from '../folders/targetFolders';
 import { decideFiles, policiesOf } from './decideFiles';
-import type { ApplyRequest } from '../apply/runState';
+import type { ApplyRequest } from '../request';
 import { deleteEntries } from '../../data/folders/write/deleteEntries';
 import { withRelatedFiles } from './filesTogether';
 import { Disks } from '../space/disks';
@@ -53,14 +51,13 @@ import { fileId, FileSelection, readSavedFiles } from './savedFiles';
 import { decideDeletions, lackingPaths } from './fromSafetyBackup';
 import { withOwnSafetyFiles, type ComparedPlace } from './safetyFiles';
 import { walkChosenFiles, type FileHandlers } from './walkChosenFiles';
-import { buildRestoreSource } from '../../changes/source';
 import { readTarget, ownPortsOf } from '../../changes/target';
 import { targetNodeFor } from '../../changes/targetNode';
 import { windowsPath } from '../../desktop/folderNames';
 import { withShareNodes } from '../../changes/shares';
 import { withTargetStorage } from '../places/targetStorage';
 
-type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices'>;
+type Request = Pick<ItemisedRequest, 'choices'>;
 
 /** Whether the selection is of files inside volumes or mounted folders, whose paths extend their IDs. */
 export function selectsVolumeFiles(
@@ -84,7 +81,7 @@ export async function planFiles(
   source: RestoreSource,
   { choices, backup, kept }: Request & { backup: SavedBackup; kept: KeptSelections },
   context: RunContext,
-): Promise<ItemisedPlan> {
+): Promise<Omit<ItemisedPlan, 'changes'> & { changes: EngineFileChange[] }> {
   context.progress({ phase: 'Looking for the files in the backup' });
   const volumes = await openVolumes(swarm, source, { choices, kind: 'plan' }, context);
   const changes: EngineFileChange[] = [];
@@ -180,44 +177,28 @@ export async function planFiles(
   };
 }
 
-/** Whether these changes come from `planFiles`. */
-export function areVolumeFileChanges(changes: readonly PlannedChange[]): boolean {
-  return changes.some(isFileChange);
-}
-
-/** The ID of a whole volume has only three segments, and the name of a whole folder lacks its node. */
-function isFileChange(change: PlannedChange): change is EngineFileChange {
-  const { id, kind, name } = change;
-  if (kind === 'folder') return id === `folder/${name}`;
-  return id.startsWith('volume/') && id.split('/').length > 3;
-}
-
 /** Returns `volume/node1/data` for `volume/node1/data/etc/app.conf`. */
-function contentIdOf(file: string, source: RestoreSource | undefined): string {
-  const ids = [...(source?.contents.keys() ?? [])].filter((id) => file.startsWith(`${id}/`));
+function contentIdOf(file: string, source: RestoreSource): string {
+  const ids = [...source.contents.keys()].filter((id) => file.startsWith(`${id}/`));
   return ids.sort((a, b) => b.length - a.length)[0] ?? '';
 }
 
 /** Restores files while the backup is streamed, and reads them back to check the result. */
 export async function applyFiles(
   swarm: DockerConnections,
-  request: ApplyRequest,
+  request: Omit<ApplyRequest, 'changes'> & { changes: readonly EngineFileChange[] },
   context: RunContext,
 ): Promise<ChangeResult[]> {
-  const { choices, changes, content, replacement } = request;
+  const { choices, changes, source, replacement } = request;
   const results = new Map<string, ChangeResult>();
-  let source: RestoreSource | undefined;
   let volumes: Awaited<ReturnType<typeof openVolumes>> | undefined;
   const writes = new Map<PlaceWrite, EngineFileChange[]>();
   let failure = 'It was not in the backup.';
-  const fileChanges = changes.filter(isFileChange);
   const changesIn = (id: string) =>
-    fileChanges.filter((change) => change.chosen && contentIdOf(change.id, source) === id);
+    changes.filter((change) => change.chosen && contentIdOf(change.id, source) === id);
   try {
     const handlers: FileHandlers = {
-      async head(head) {
-        const saved = buildRestoreSource(head, content);
-        source = moveFolders(...(await withTargetPaths(swarm, saved, choices, context)));
+      async open() {
         volumes = await openVolumes(swarm, source, { choices, kind: 'restore' }, context);
         return new Map([...source.contents].filter(([id]) => changesIn(id).some(isActiveChange)));
       },
@@ -264,7 +245,7 @@ export async function applyFiles(
         }
       },
     };
-    await walkChosenFiles(request, swarm.state, handlers, context);
+    await walkChosenFiles(request, handlers, context);
   } catch (error) {
     // If some files were already restored, the error is reported along with their results.
     if (context.signal.aborted || isCancellation(error)) throw cancelledAfter(results.values());

@@ -2,12 +2,19 @@ import { toErrorInfo } from '../../../../core/errors';
 import type { ChangeResult } from '../../../../core/model/model';
 import type { ProgramAnswer, RestoredAnswer, RunContext } from '../../../../core/ports';
 import { truncatedListText } from '../../../../text/figures';
-import { isObject, type Json, objectAt } from '../../../shared/jsonValues';
+import { isObject, type Json, listAt, objectAt, textAt } from '../../../shared/jsonValues';
 import type { KubernetesClient } from '../../connection/client';
 import type { KubernetesObject } from '../../objects/object';
 import { pathOf } from '../../objects/paths';
-import { Cluster, isBeingDeleted, type Located, Refusal, uidOf } from '../../cluster/cluster';
-import { differencesOf } from '../../cluster/differences';
+import {
+  Cluster,
+  FIELD_MANAGER,
+  isBeingDeleted,
+  type Located,
+  Refusal,
+  uidOf,
+} from '../../cluster/cluster';
+import { differencesOf, isSame } from '../../cluster/differences';
 import { type Found, readAll } from '../../cluster/readAll';
 import { isHistory } from '../resources/clusterOwn';
 import { isWritten, type Step } from '../step';
@@ -61,6 +68,8 @@ export async function checkRestored(
   };
   for (const [id, problem] of restored.missingData) if (existing.has(id)) add(id, { problem });
   try {
+    // This comes first, because controllers react to what was written while the workloads start.
+    for (const [id, finding] of await changedMeanwhile(cluster, steps, restored)) add(id, finding);
     const isRefilled = ({ id, isFilled }: Step) =>
       isFilled === true &&
       byId.get(id.replace(/^namespace(\/[^/]+)\/[^/]+/, 'volume$1'))?.result === 'done';
@@ -86,7 +95,7 @@ export async function checkRestored(
   } catch (error) {
     const text = `Not checked afterwards. ${toErrorInfo(error).message}`;
     for (const { id, ref } of written)
-      add(id, hasReadiness(ref) ? { problem: text } : { warning: text });
+      add(id, hasReadiness(ref) ? { problem: text } : { difference: text });
   }
   return [...byId.values()];
 }
@@ -153,15 +162,17 @@ export async function notRunningLines(
   );
 }
 
+/** Compares a written object with the backup. What a program has written since is only a warning. */
 export function compareRestored(
-  { ref, wanted, patched }: Pick<Step, 'ref' | 'wanted' | 'patched'>,
+  step: Pick<Step, 'ref' | 'wanted' | 'patched' | 'live'> & Partial<Pick<Step, 'object'>>,
   found: Found,
 ): Finding | undefined {
-  if (found instanceof Refusal) return { warning: `Not checked afterwards: ${found.message}.` };
+  const { ref, wanted, patched } = step;
+  if (found instanceof Refusal) return { difference: `Not checked afterwards: ${found.message}.` };
   if (found === undefined || isBeingDeleted(found)) {
     return ref.resource === 'jobs.batch'
       ? { message: 'The cluster has deleted it since, as it does with old Jobs.' }
-      : { result: 'failed', message: 'it was restored, but has been deleted since' };
+      : { difference: 'It was restored, but has been deleted since.' };
   }
   const differences = differencesOf(
     ref,
@@ -170,7 +181,42 @@ export function compareRestored(
     patched !== undefined,
   );
   if (differences.length === 0) return undefined;
-  return { warning: `Differs from the backup: ${truncatedListText(differences, 3)}.` };
+  const text = `Differs from the backup: ${truncatedListText(differences, 3)}.`;
+  const known = new Set([step.object, step.live].flatMap(writesOfOthers));
+  return writesOfOthers(found).some((write) => !known.has(write))
+    ? { warning: `${text} A program has changed it since.` }
+    : { difference: text };
+}
+
+/** A webhook changes our own request, so it is not among these. Nor are writes of the status. */
+function writesOfOthers(object: KubernetesObject | undefined): string[] {
+  return listAt(object, 'metadata', 'managedFields')
+    .filter((entry) => textAt(entry, 'manager') !== FIELD_MANAGER)
+    .filter((entry) => textAt(entry, 'subresource') !== 'status')
+    .map((entry) => [textAt(entry, 'manager'), textAt(entry, 'time')].join());
+}
+
+/** Finds the objects that needed no write, but were changed while the others were written. */
+async function changedMeanwhile(
+  cluster: Cluster,
+  steps: readonly Step[],
+  { restarted }: Restored,
+): Promise<Map<string, Finding>> {
+  const held = new Set(restarted.map(({ ref }) => pathOf(ref)));
+  const equal = steps.filter(
+    ({ action, ref, live, wanted }) =>
+      action === 'leave' && !held.has(pathOf(ref)) && live && isSame(ref, live, wanted),
+  );
+  const found = await readAll(cluster, equal);
+  return new Map(
+    equal.flatMap(({ id, ref, wanted }): [string, Finding][] => {
+      const now = found.get(pathOf(ref));
+      if (now instanceof Refusal)
+        return [[id, { difference: `Not checked afterwards: ${now.message}.` }]];
+      if (now === undefined ? ref.resource === JOBS.id : isSame(ref, now, wanted)) return [];
+      return [[id, { difference: `It was ${now ? 'changed' : 'deleted'} during the restore.` }]];
+    }),
+  );
 }
 
 /** The cluster adds defaults, addresses, tokens and annotations, so only the written fields are compared. */

@@ -61,6 +61,7 @@ export function backupLines(
         'kubernetes.gap',
         'The backup lacks a part of what is selected',
         `${text} Restore these objects from another backup, or create them yourself.`,
+        { isLack: true },
       ),
     ),
   ];

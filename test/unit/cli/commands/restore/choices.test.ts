@@ -27,7 +27,7 @@ function world(lines: PlanLine[] = [], more: CliScenario = {}): CliScenario {
       const isKept = id === 'kv/other' && (conflicts?.[id] ?? conflict) !== 'replace';
       const chosen = except?.includes(id) !== true;
       return { id, kind: 'kv', name: id.slice(3), chosen, action: isKept ? 'conflict' : 'create' };
-    }).filter(({ id }) => only === undefined || new Selection(only).has(id));
+    }).filter(({ id }) => only === undefined || new Selection({ only }).has(id));
     const items = lines.filter(({ code }) => !accept?.includes(code) && !answers?.[code]);
     const possible = items.length === 0 && changes.some(({ action }) => action === 'create');
     return Promise.resolve(plan({ changes, choices, items, possible }));

@@ -14,11 +14,10 @@ import {
 } from '../../../../../src/core/operations/prune/prune';
 import { recordRun } from '../../../../../src/core/operations/prune/runTimes';
 import {
-  listUnfinished,
+  listMarked,
   resumeRestores,
 } from '../../../../../src/core/operations/replace/resumeRestores';
 import { prepareItemisedRestore } from '../../../../../src/core/operations/restore/itemisedRestore';
-import type { VerifiedStream } from '../../../../../src/core/operations/restore/verifiedSource';
 import type { StoredSource } from '../../../../../src/core/operations/storedSource';
 import type {
   DataSite,
@@ -77,7 +76,7 @@ export class MemoryProcess {
     }
     await endUnfinishedRestore(
       {
-        unfinished: () => listUnfinished(deps, context),
+        unfinished: () => listMarked(deps, context),
         cleanUp: async () => void (await resumeRestores(deps, site, context)),
         restore: (way) => this.restore(way.backup, way.choices),
       },
@@ -89,7 +88,7 @@ export class MemoryProcess {
   /** As `repair` collects them, from the records and the verdict. */
   async advice(): Promise<string[][]> {
     const { policy } = this.setting;
-    const unfinished = await listUnfinished(this.deps, this.context);
+    const unfinished = await listMarked(this.deps, this.context);
     const list = { backups: backupsOf(this.folder.newestFirst), vanished: [], unknown: [] };
     const { reasons } = verdictOf(
       list,
@@ -130,11 +129,16 @@ export class MemoryProcess {
     this.shown.push(...destructiveChanges(planned.changes).map(({ name }) => name));
     const adapter: ItemisedAdapter = {
       ...this.deps.adapter,
-      planChanges: () => Promise.resolve(planned),
-      applyChanges: ({ changes, replacement }, { signal }) => {
-        assert.ok(replacement);
-        return memory.apply(changes, replacement, signal);
-      },
+      openRestore: () => ({
+        plan: () =>
+          Promise.resolve({
+            ...planned,
+            apply: ({ replacement }, { signal }) => {
+              assert.ok(replacement);
+              return memory.apply(planned.changes, replacement, signal);
+            },
+          }),
+      }),
     };
     const source: Partial<StoredSource> = { name: id, backup: stored };
     const plan = {
@@ -146,7 +150,7 @@ export class MemoryProcess {
       changes: planned.changes,
       possible: isPossible(planned),
     } as RestorePlan;
-    const open = () => Promise.resolve({ close() {} } as VerifiedStream);
+    const open = () => Promise.reject(new Error('The backup is not read.'));
     const prepared = await prepareItemisedRestore(
       source as StoredSource,
       { ...this.deps, adapter },
@@ -154,7 +158,10 @@ export class MemoryProcess {
       this.context,
       open,
     );
-    await prepared.run(async (standstill) => ({ id: await this.backUp(standstill), hint: '' }));
+    await prepared.run({
+      makeSafetyBackup: async (standstill) => ({ id: await this.backUp(standstill), hint: '' }),
+      noteMarkedData: () => Promise.resolve(),
+    });
   }
 
   private async backUp(standstill?: Standstill): Promise<string> {

@@ -5,7 +5,7 @@ import {
   type ReplaceRequest,
 } from '../../../../../src/core/operations/replace/replaceData';
 import {
-  listUnfinished,
+  listMarked,
   resumeRestores,
 } from '../../../../../src/core/operations/replace/resumeRestores';
 import type {
@@ -61,8 +61,7 @@ describe('Replacing data', () => {
   });
 
   const records = () => [...cluster.records.values()].map((one) => restoreRecordSchema.parse(one));
-  const unfinished = async () =>
-    (await listUnfinished(deps, context))[0] ?? assert.fail('No record.');
+  const unfinished = async () => (await listMarked(deps, context))[0] ?? assert.fail('No record.');
 
   function replace(places: Place[], { failsAt, access, ...given }: Options = {}): Promise<void> {
     const request: ReplaceRequest<void> = {

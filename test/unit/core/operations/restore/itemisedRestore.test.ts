@@ -71,21 +71,19 @@ class LettersCluster implements ItemisedAdapter {
       halfRestored: this.halfRestored,
     });
   };
-  planChanges: ItemisedAdapter['planChanges'] = async ({
-    choices,
-    payloads,
-    open,
-    safetyBackup,
-  }) => {
-    this.encryptions.push(safetyBackup?.encryption?.kind);
-    const head = await open();
-    const first = (await head.toArray()) as Buffer[];
-    this.calls.push(`plan ${Buffer.concat(first).toString()} ${JSON.stringify(choices)}`);
-    this.payloads.push(payloads);
-    const { items, changes, safety } = this;
-    return { items, changes, ...(safety === undefined ? {} : { safety }) };
-  };
-  applyChanges: ItemisedAdapter['applyChanges'] = async ({ stream, changes }) => {
+  openRestore: ItemisedAdapter['openRestore'] = ({ choices, payloads, open, safetyBackup }) => ({
+    plan: async () => {
+      this.encryptions.push(safetyBackup?.encryption?.kind);
+      const head = await open();
+      const first = (await head.toArray()) as Buffer[];
+      this.calls.push(`plan ${Buffer.concat(first).toString()} ${JSON.stringify(choices)}`);
+      this.payloads.push(payloads);
+      const { items, changes, safety } = this;
+      const apply = async () => this.write(await open('verified'), changes);
+      return { items, changes, ...(safety === undefined ? {} : { safety }), apply };
+    },
+  });
+  write = async (stream: Readable, changes: readonly PlannedChange[]) => {
     this.calls.push(`apply ${changes.map(({ id }) => id).join()}`);
     this.applied = Buffer.concat((await stream.toArray()) as Buffer[]).toString();
     return this.results;
@@ -217,7 +215,7 @@ describe('a restore of selected objects', () => {
   });
 
   it('says that a cancelled restore may be done in part, and names the safety backup', async () => {
-    cluster.applyChanges = () => Promise.reject(AbortSignal.abort().reason as Error);
+    cluster.write = () => Promise.reject(AbortSignal.abort().reason as Error);
     await assert.rejects(restore(source('then end'), deps, { plan: await plan() }, context), {
       code: 'core.cancelled',
       next: /done in part.*[0-9A-Z]{26}/,

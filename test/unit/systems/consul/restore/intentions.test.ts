@@ -6,6 +6,7 @@ import { snapOf } from '../../../../support/snapshots/archives';
 import { stateBin } from '../../../../support/snapshots/records';
 import { ApiServer, type Reply, type SeenRequest } from '../../shared/apiServer';
 import { consulCluster, testContext } from '../../shared/context';
+import { itemisedPlan } from '../../../../support/itemisedPlan';
 
 type Source = Record<string, string> & { ID?: string; Meta?: never };
 
@@ -108,10 +109,9 @@ describe('Intentions that are restored into Consul 1.9 or later', () => {
     const request = { content: {} as SnapshotReport, choices, payloads: {} };
     const open = () => Promise.resolve(Readable.from([snapshot]));
     try {
-      const { changes } = await adapter.planChanges({ ...request, open }, testContext());
+      const { changes, apply } = await itemisedPlan(adapter, { ...request, open }, testContext());
       between();
-      const stream = await open();
-      const results = await adapter.applyChanges({ ...request, stream, changes }, testContext());
+      const results = await apply();
       return {
         changes,
         plan: changes.map(({ id, action }) => `${action} ${id}`),
@@ -225,12 +225,11 @@ describe('Intentions that are restored into Consul 1.9 or later', () => {
     assert.ok(isItemised(adapter, choices));
     const request = { content: {} as SnapshotReport, choices, payloads: {} };
     const open = () => Promise.resolve(Readable.from([snapshot]));
-    const { changes } = await adapter.planChanges({ ...request, open }, testContext());
+    const { changes, apply } = await itemisedPlan(adapter, { ...request, open }, testContext());
     assert.match(changes[0]?.reason ?? '', /metadata of its intentions is left out/);
-    const stream = await open();
-    const results = await adapter.applyChanges({ ...request, stream, changes }, testContext());
+    const results = await apply();
     assert.deepEqual(results, [{ id: 'config/service-intentions/db', result: 'done' }]);
-    const again = await adapter.planChanges({ ...request, open }, testContext());
+    const again = await itemisedPlan(adapter, { ...request, open }, testContext());
     assert.equal(again.changes[0]?.action, 'leave');
     await adapter.close();
   });

@@ -8,6 +8,7 @@ import { InnerTar } from '../../../archive/contentVerifier';
 import type { SwarmHead } from '../../../archive/headReader';
 import { isStreamed } from '../../../archive/layout';
 import { readSwarmHead, walkSwarmArchive, type WalkHandlers } from '../../../archive/walkArchive';
+import { assertHeadUnchanged } from '../../../changes/source';
 import { EntryListings } from '../../entryListings';
 import { TAR_END } from './engineTar';
 import { repositoryContents, type RepositoryContents } from './repositoryContent';
@@ -33,6 +34,7 @@ export function walkBackup(
   return walkSwarmArchive(stream, {
     ...handlers,
     head(head) {
+      assertHeadUnchanged(head, content);
       contents = repositoryContents(head, content.incremental, data, context);
       return handlers.head?.(head);
     },

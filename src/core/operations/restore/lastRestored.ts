@@ -13,7 +13,7 @@ const PARTIAL_RESTORE_CODES =
  *
  * @param backupFolder the backup folder that contains the backup
  */
-export async function withRestoreRecorded<T>(
+export async function withLastRestored<T>(
   backup: BackupFile | undefined,
   backupFolder: Pick<BackupFolder, 'update'>,
   context: RunContext,
