@@ -7,6 +7,8 @@ import { SERVER_DATA, SERVER_FILES } from '../../protection/databaseFiles';
 
 /** SQLite applies these files to the database of the same name when it opens it (sqlite.org/tempfiles.html). */
 const LOG_ENDINGS = ['-wal', '-shm', '-journal'];
+/** NAME_MAX of Linux. */
+const MAX_NAME_BYTES = 255;
 
 /** Returns `app.db` for `app.db-wal`, and any other path unchanged. */
 export function mainFileOf(path: string): string {
@@ -14,10 +16,16 @@ export function mainFileOf(path: string): string {
   return ending === undefined ? path : path.slice(0, -ending.length);
 }
 
-/** The paths that are restored together, the main file first. A log that the backup lacks is deleted. */
+/**
+ * The paths that are restored together, the main file first. A log that the backup lacks is deleted. Logs whose names
+ * would be too long to exist are left out, because asking for one is an error.
+ *
+ * @param path with one character for each byte
+ */
 export function relatedFiles(path: string): string[] {
   const main = mainFileOf(path);
-  return [main, ...LOG_ENDINGS.map((ending) => main + ending)];
+  const room = MAX_NAME_BYTES - main.slice(main.lastIndexOf('/') + 1).length;
+  return [main, ...LOG_ENDINGS.filter(({ length }) => length <= room).map((one) => main + one)];
 }
 
 /**

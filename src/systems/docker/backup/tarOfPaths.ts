@@ -1,9 +1,11 @@
 import type { Readable } from 'node:stream';
 import { EntryPicker } from '../../../archives/tar/entryPicker';
+import { normalizeEntryPath } from '../../../archives/tar/entryStates';
 import { compareWalkOrder } from '../../../archives/tar/joinedTar';
 import { TAR_BLOCK_BYTES, type TarEntry } from '../../../archives/tar/tarHeaders';
 import { pathsDownTo } from '../../../core/operations/replace/marks';
 import { relatedFiles } from '../../../core/operations/replace/relatedFiles';
+import { costOf, folderBudgets } from '../data/folderBudgets';
 
 /** Returns undefined if the path does not exist. */
 type ReadEntry = (path: string) => Promise<Readable | undefined>;
@@ -22,31 +24,68 @@ export async function* tarOfPaths(
   const all = [...new Set(['', ...named.flatMap(pathsDownTo)])].sort(compareWalkOrder);
   /** The folders whose content is still to be read. Nothing is read through a link. */
   const open = new Set<string>();
-  for (const path of all) {
+  const unread = new Set(all);
+  const budgets = folderBudgets(new Set(named));
+  for (const path of unread) {
     const parent = pathsDownTo(path).at(-2) ?? '';
     const body = path === '' || open.has(parent) ? await read(path) : undefined;
-    if (body === undefined) continue;
-    const { isOpenFolder } = yield* entriesAt(path, body, files.has(path));
-    if (isOpenFolder) open.add(path);
+    if (body !== undefined)
+      yield* entriesAt(path, body, { files, open, unread }, budgets.get(path));
   }
   yield Buffer.alloc(2 * TAR_BLOCK_BYTES);
 }
 
-/** Yields the entries of the engine's tar of one path, under their names in the volume. */
-async function* entriesAt(path: string, body: Readable, withContent: boolean) {
+interface Walk {
+  /** The paths that come with everything below them. */
+  files: ReadonlySet<string>;
+  open: Set<string>;
+  unread: Set<string>;
+}
+
+/**
+ * Yields the entries of the engine's tar of one path, under their names in the volume.
+ *
+ * @param budget with it, a folder's tar also supplies the unread paths below it, until its other entries cost more
+ */
+async function* entriesAt(
+  path: string,
+  body: Readable,
+  { files, open, unread }: Walk,
+  budget = -1,
+) {
   // The engine begins each name with the last part of the path.
   const renamed = (name: string) => `./${path}${name.replace(/^[^/]*/, '')}`.replace('//', '/');
-  const found = { isOpenFolder: false };
-  const pick = ({ rawPath, rawLink, type }: TarEntry) => {
-    if (found.isOpenFolder) return false;
-    found.isOpenFolder = type === 'directory' && !withContent;
+  const state = { left: budget, isSkipping: false };
+  const isGivenUp = () => open.has(path) && state.left < 0;
+  const takesFromFolder = (name: string, entry: TarEntry) => {
+    const isFolder = entry.type === 'directory';
+    if (!unread.has(name)) state.left -= costOf(entry);
+    // These are requested alone: a link may point to a skipped file, and a folder's content can't be given up halfway.
+    else if (entry.type === 'hardlink' || (isFolder && files.has(name))) state.left = -1;
+    if (state.left < 0 || !unread.delete(name)) return false;
+    if (isFolder) open.add(name);
+    return true;
+  };
+  const pick = (entry: TarEntry) => {
+    const { rawPath, rawLink, type } = entry;
+    if (open.has(path)) {
+      state.isSkipping = !takesFromFolder(normalizeEntryPath(renamed(rawPath)), entry);
+      if (state.isSkipping) return false;
+    } else if (type === 'directory' && !files.has(path)) open.add(path);
     return { path: renamed(rawPath), ...(type === 'hardlink' && { link: renamed(rawLink) }) };
   };
   const picker = new EntryPicker(pick, `The tar of /${path}`);
   for await (const chunk of body as AsyncIterable<Buffer>) {
     yield picker.push(chunk);
-    if (found.isOpenFolder) return found;
+    if (isGivenUp()) return;
   }
-  picker.end();
-  return found;
+  try {
+    picker.end();
+  } catch (error) {
+    // The engine cuts off the tar if a file shrinks. If that one is not needed, the rest is requested by name.
+    if (state.isSkipping) return;
+    throw error;
+  }
+  if (!open.has(path)) return;
+  for (const name of unread) if (path === '' || name.startsWith(`${path}/`)) unread.delete(name);
 }

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { pathBytes } from '../../../../core/contents/pathName';
-import { hasCode } from '../../../../core/errors';
+import { hasCode, throwIfCancelled } from '../../../../core/errors';
 import { fixedPauses, retry } from '../../../../core/util/retry';
 import { mainFileOf } from '../../../../core/operations/replace/relatedFiles';
 import { HELPER_MOUNT } from '../../helperContainers/helperContainers';
@@ -8,6 +8,8 @@ import type { DockerEngine } from '../../engine/engine';
 import type { HttpReply } from '../../../shared/http/reply';
 import { unlessNotFound } from '../../engine/errors';
 import { EntryStateReader, type EntryState } from '../../../../archives/tar/entryStates';
+import type { TarEntry } from '../../../../archives/tar/tarHeaders';
+import { costOf, folderBudgets, foldersAbove } from '../../data/folderBudgets';
 import type { SavedFiles } from './savedFiles';
 import { parentFolders } from '../../objects/folders/folder';
 
@@ -33,10 +35,24 @@ const MAX_LINK_TARGETS = 1000;
 /** The maximum number of attempts to read a folder. The engine cuts off the tar if a file shrinks meanwhile. */
 const MAX_ATTEMPTS = 3;
 
+/** The state of a path above the chosen ones, of which only the type matters. */
+function inspected(type: EntryState['type'], size: number): LiveFile {
+  const rest = { mode: 0, uid: 0, gid: 0, sum: '', time: 0, link: '', device: '', attributes: '' };
+  return { type, size, ...rest, inode: undefined };
+}
+
+interface ReadOptions {
+  /** A parent folder to read instead of the path itself. */
+  folder?: string;
+  /** Limits the read to some entries. It throws to end the transfer. */
+  includes?: (path: string, entry: TarEntry) => boolean;
+}
+
 /** The files of one volume, reached through a container that is never started. */
 export class VolumeFiles {
   private readonly files = new Map<string, LiveFile>();
   private readonly inFolders = new Map<string, { files: number; bytes: number }>();
+  private readonly missingFolders = new Set<string>();
   /** By the paths that the backup lacks. */
   private fileCounts = new Map<string, number>();
 
@@ -61,6 +77,7 @@ export class VolumeFiles {
     this.fileCounts = new Map(lacking.map((path) => [path, 0]));
     this.files.clear();
     this.inFolders.clear();
+    this.missingFolders.clear();
     const first = origins.size > MAX_LINK_TARGETS ? [] : [...origins];
     const saved = new Map([...first, ...files]);
     const wanted = [...chosen].map((path) => pathBytes(path).toString('latin1'));
@@ -68,15 +85,20 @@ export class VolumeFiles {
     const rootSet = new Set(roots);
     const isCovered = (path: string) =>
       (path !== '' && rootSet.has('')) || parentFolders(path).some((folder) => rootSet.has(folder));
-    for (const root of roots.filter((path) => !isCovered(path))) {
+    const unread = new Set(roots.filter((path) => !isCovered(path)));
+    const budgets = folderBudgets(unread);
+    for (const root of unread) {
       // Go from the top down: nothing exists below a non-folder.
-      let isReached = true;
-      for (const folder of parentFolders(root).reverse()) {
-        if (!isReached) break;
-        if (!this.files.has(folder)) await this.statFolder(folder);
-        isReached = this.files.get(folder)?.type === 'directory';
+      for (const folder of foldersAbove(root)) {
+        if (folder !== '' && !(await this.isFolder(folder))) unread.delete(root);
+        const budget = budgets.get(folder);
+        if (budget !== undefined && unread.has(root)) {
+          budgets.delete(folder);
+          await this.readTogether(folder, { unread, budget }, saved);
+        }
+        if (!unread.has(root)) break;
       }
-      if (isReached) await this.readAll(root, saved);
+      if (unread.delete(root)) await this.readAll(root, saved);
     }
     const { fileCounts } = this;
     const filesBelow = (folder: string) => fileCounts.get(folder) ?? 0;
@@ -89,6 +111,12 @@ export class VolumeFiles {
     return reply !== undefined;
   }
 
+  private async isFolder(path: string): Promise<boolean> {
+    if (!this.files.has(path) && !this.missingFolders.has(path)) await this.statFolder(path);
+    if (!this.files.has(path)) this.missingFolders.add(path);
+    return this.files.get(path)?.type === 'directory';
+  }
+
   /** Reads the type of the entry at a folder's path, without its contents. */
   private async statFolder(path: string): Promise<void> {
     const reply = await this.open(path);
@@ -99,17 +127,45 @@ export class VolumeFiles {
     const { mode, size } = statSchema.parse(JSON.parse(stat.toString()));
     const hasBit = (bit: number) => Math.floor(mode / 2 ** bit) % 2 === 1;
     const type = hasBit(31) ? 'directory' : hasBit(27) ? 'symlink' : 'file';
-    const rest = {
-      mode: 0,
-      uid: 0,
-      gid: 0,
-      sum: '',
-      time: 0,
-      link: '',
-      device: '',
-      attributes: '',
+    this.files.set(path, inspected(type, size));
+  }
+
+  /** Reads the unread paths below a folder with one request, and takes those that it has settled out of `unread`. */
+  private async readTogether(
+    folder: string,
+    { unread, budget }: { unread: Set<string>; budget: number },
+    saved: ReadonlyMap<string, EntryState>,
+  ): Promise<void> {
+    const roots = new Set(
+      [...unread].filter((path) => folder === '' || path.startsWith(`${folder}/`)),
+    );
+    const above = new Set([...roots].flatMap(parentFolders));
+    const nonFolders: string[] = [];
+    const countsBefore = new Map(this.fileCounts);
+    let left = budget;
+    const includes = (path: string, entry: TarEntry) => {
+      if (roots.has(path)) return true;
+      // What is in a chosen folder counts too, because it is read again if this request is given up.
+      left -= costOf(entry);
+      if (left < 0) throw new Error('The folder has too much else.');
+      if (above.has(path) && entry.type !== 'directory') nonFolders.push(path);
+      else if (above.has(path)) this.files.set(path, inspected('directory', 0));
+      return parentFolders(path).some((one) => roots.has(one));
     };
-    this.files.set(path, { type, size, ...rest, inode: undefined });
+    let unresolvedLinks: string[];
+    try {
+      unresolvedLinks = await this.read(folder, saved, { includes });
+    } catch {
+      // Also another file can be the cause, e.g. by shrinking. A lasting failure shows when the paths are read alone.
+      throwIfCancelled(this.signal);
+      this.fileCounts = countsBefore;
+      for (const path of roots)
+        if ((this.files.get(path)?.type ?? 'directory') !== 'directory') unread.delete(path);
+      return;
+    }
+    for (const path of roots) unread.delete(path);
+    for (const path of unresolvedLinks) await this.readAll(path, saved);
+    for (const path of nonFolders) await this.statFolder(path);
   }
 
   private async readAll(root: string, saved: ReadonlyMap<string, EntryState>): Promise<void> {
@@ -122,14 +178,11 @@ export class VolumeFiles {
     await retry(read, fixedPauses(isCut, { attempts: MAX_ATTEMPTS, pauseMs: 0 }));
   }
 
-  /**
-   * @param folder a parent folder to read instead of `root`
-   * @returns the hard links whose targets were not recorded
-   */
+  /** @returns the hard links whose targets were not recorded */
   private async read(
     root: string,
     saved: ReadonlyMap<string, EntryState>,
-    folder?: string,
+    { folder, includes }: ReadOptions = {},
   ): Promise<string[]> {
     const reply = await this.open(folder === undefined ? root : `${folder}/.`);
     if (reply === undefined) return [];
@@ -153,9 +206,11 @@ export class VolumeFiles {
       },
       {
         what: `The folder /${root} of the volume`,
-        isWanted: (name, { type, size }) => {
+        isWanted: (name, entry) => {
+          const { type, size } = entry;
           const path = toVolumePath(name);
           seen.entries++;
+          if (includes?.(path, entry) === false) return false;
           // A file outside `root` may be the target of a hard link.
           if (path !== root && root !== '' && !path.startsWith(`${root}/`)) return type === 'file';
           const before = saved.get(path);
@@ -181,7 +236,8 @@ export class VolumeFiles {
     }
     // Engine 20.10 can't find names that are not UTF-8, and returns an empty tar.
     if (seen.entries === 0 && folder === undefined) {
-      return this.read(root, saved, root.slice(0, Math.max(0, root.lastIndexOf('/'))));
+      if (includes) throw new Error('The engine did not find the folder.');
+      return this.read(root, saved, { folder: parentFolders(root)[0] ?? '' });
     }
     const unresolvedLinks: string[] = [];
     for (const [path, { link }] of links) {

@@ -39,7 +39,8 @@ export class FileSelection implements EntrySelection {
       this.paths.set(plain, path.endsWith('/') && this.paths.get(plain) !== false);
       for (const folder of parentFolders(plain)) this.above.add(folder);
       if (path !== '' && path === plain)
-        for (const one of relatedFiles(path)) this.related.add(one);
+        for (const one of relatedFiles(pathBytes(path).toString('latin1')))
+          this.related.add(pathName(Buffer.from(one, 'latin1')));
     }
   }
 

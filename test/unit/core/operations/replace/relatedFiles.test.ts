@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import { databaseFolderLines } from '../../../../../src/core/operations/replace/relatedFiles';
+import {
+  databaseFolderLines,
+  relatedFiles,
+} from '../../../../../src/core/operations/replace/relatedFiles';
 
 const SERVERS = [
   {
@@ -36,4 +39,11 @@ describe('Single files in the folder of a database server', () => {
       assert.equal(await severityOf('db/'), undefined);
     });
   }
+});
+
+describe('The files that belong with a file', () => {
+  it('have no name of more than 255 bytes', () => {
+    const countFor = (bytes: number) => relatedFiles(`folder/${'n'.repeat(bytes)}`).length;
+    assert.deepEqual([247, 248, 251, 252, 255].map(countFor), [4, 3, 3, 1, 1]);
+  });
 });
