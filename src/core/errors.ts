@@ -146,6 +146,11 @@ export const coreErrors = errorTable('core', {
     category: 'cancelled',
     next: 'Unfinished work was discarded. Start again when you are ready.',
   },
+  /** A step reached a time limit of this program, which can't be configured. Nobody has cancelled it. */
+  timeout: {
+    category: 'failed',
+    next: 'Check the network and the load of the cluster, then try again.',
+  },
   /** An unforeseen error, most likely a bug in this program. */
   unexpected: {
     category: 'failed',
@@ -281,7 +286,20 @@ export function isClusterBackupError(error: unknown): error is ClusterBackupErro
 /** True if the user cancelled, whatever the platform calls that error. */
 export function isCancellation(error: unknown): boolean {
   if (isClusterBackupError(error)) return error.category === 'cancelled';
-  return error instanceof Error && (error.name === 'AbortError' || error.name === 'Canceled');
+  return error instanceof Error && /^(AbortError|Canceled)$/.test(error.name) && !isLate(error);
+}
+
+/** Whether it is the reason of an `AbortSignal.timeout`, or Node's `AbortError` for that reason. */
+function isLate(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return error.name === 'AbortError' ? isLate(error.cause) : error.name === 'TimeoutError';
+}
+
+/** The error for the reason of an aborted signal: `core.timeout` for a time limit, otherwise `core.cancelled`. */
+export function abortError(reason: unknown, cause?: unknown): ClusterBackupError {
+  return isLate(reason)
+    ? coreErrors.timeout({ message: 'A step did not finish in time.', cause })
+    : coreErrors.cancelled({ message: 'Cancelled.', cause });
 }
 
 /** Whether it is one of our errors, with this code or a matching one. */
@@ -323,8 +341,8 @@ export function rewordError(
 
 /** Converts any thrown value to plain data. Unknown errors become `core.unexpected`, with their stacks in `detail`. */
 export function toErrorInfo(error: unknown): ErrorInfo {
-  if (isCancellation(error) && !isClusterBackupError(error)) {
-    return toErrorInfo(coreErrors.cancelled({ message: 'Cancelled.' }));
+  if (isLate(error) || (isCancellation(error) && !isClusterBackupError(error))) {
+    return toErrorInfo(abortError(error));
   }
   if (isClusterBackupError(error)) {
     const { code, category, message, brief, next, advice, changes, safetyBackup, unfinished } =
@@ -369,9 +387,9 @@ export function exitCode(category: ErrorCategory): number {
   return { failed: 1, usage: 2, refused: 3, cancelled: 130 }[category];
 }
 
-/** Throws `core.cancelled` once the signal is aborted. */
+/** Throws `core.cancelled` once the signal is aborted, or `core.timeout` if a time limit has aborted it. */
 export function throwIfCancelled(signal: AbortSignal | undefined): void {
-  if (signal?.aborted) throw coreErrors.cancelled({ message: 'Cancelled.' });
+  if (signal?.aborted) throw abortError(signal.reason);
 }
 
 function causeChainText(error: unknown): string {

@@ -1,6 +1,6 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
-import { type ClusterBackupError, coreErrors, throwIfCancelled } from '../../core/errors';
+import { abortError, type ClusterBackupError, throwIfCancelled } from '../../core/errors';
 import { copyErrors } from './errors';
 import { listTooLongError } from './fileList';
 
@@ -66,9 +66,7 @@ export class RcloneProgram {
     });
     const ended = new Promise<RcloneResult>((resolve) => {
       child.once('error', (cause: NodeJS.ErrnoException) => {
-        const error = signal.aborted
-          ? coreErrors.cancelled({ message: 'Cancelled.' })
-          : this.notStartedError(cause);
+        const error = signal.aborted ? abortError(signal.reason) : this.notStartedError(cause);
         resolve({ error, isNotFound: false });
       });
       child.once('close', (code) => {

@@ -12,7 +12,7 @@ export type RetryPolicy = (error: unknown, failures: number) => number | undefin
  * Runs `attempt` until it succeeds or the policy gives up. Use it only for work that is safe to repeat.
  *
  * @param signal ends a pause, and prevents the next attempt
- * @throws the last failure, or `core.cancelled`
+ * @throws the last failure, `core.cancelled` or `core.timeout`
  */
 export async function retry<T>(
   attempt: () => Promise<T>,
@@ -43,7 +43,7 @@ export function backOffMs(firstMs: number, failures: number): number {
   return firstMs * 2 ** (failures - 1) * (0.5 + Math.random() / 2);
 }
 
-/** Sleeps, and throws `core.cancelled` immediately when the signal is aborted. */
+/** Sleeps, and throws like `throwIfCancelled` immediately when the signal is aborted. */
 export async function sleepUnlessCancelled(
   milliseconds: number,
   signal: AbortSignal | undefined,

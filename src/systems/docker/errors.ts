@@ -57,6 +57,14 @@ export const swarmErrors = errorTable('swarm', {
     category: 'refused',
     next: advise`Wait until the other run ends, or cancel it. If it was interrupted, run ${terminalCommand('repair', 'CLUSTER', '--clean-up')} on the same machine. If that machine is lost, scale the service by hand and remove its label cluster-backup.held.`,
   },
+  /**
+   * The engine still waits for the rest of an upload of an interrupted restore, because it has not noticed that the
+   * connection is dead. If that data arrives, it overwrites files. So nothing is restored or started until then.
+   */
+  uploadOpen: {
+    category: 'refused',
+    next: 'End that connection on the engine’s machine: stop the leftover "docker system dial-stdio" of ssh, or restart the proxy in front of the engine, or restart Docker. Then run this again.',
+  },
   /** A volume was deleted after it was listed and before it was read. */
   volumeLost: {
     category: 'failed',

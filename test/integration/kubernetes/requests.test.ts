@@ -73,7 +73,7 @@ describe('Requests to a mock of Kubernetes', function () {
         await expectError(client.send({ ...post, signal: first.signal }), 'core.cancelled');
         await expectError(
           client.open({ ...get, signal: AbortSignal.timeout(400) }),
-          'http.timeout',
+          'core.timeout',
         );
       },
     );

@@ -306,7 +306,7 @@ export const readers: Reader[] = [
     // The run cancels a slow response 60 seconds after the container's output ends.
     expected: {
       truncated: /^docker.badAnswer.*exit code/,
-      slow: /^core.cancelled/,
+      slow: /^core.timeout/,
       duplicated: /^docker.badAnswer.*exit code/,
       ...tooMuch(/^docker.badAnswer.* 64 KiB/),
     },

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import {
   coreErrors,
   errorTable,
@@ -6,15 +7,41 @@ import {
   fromErrorInfo,
   isCancellation,
   rewordError,
+  throwIfCancelled,
   toErrorInfo,
 } from '../../../src/core/errors';
 import { errorInfoSchema } from '../../../src/servers/protocol';
 import { labelProblem } from '../../../src/core/model/model';
 import { redact } from '../../../src/core/util/redact';
+import { untilCancelled } from '../../../src/core/util/untilCancelled';
 
 describe('errors', () => {
   const table = errorTable('area', {
     reason: { category: 'refused', fix: 'enterSecrets', next: 'Do this.' },
+  });
+
+  it('tell a time limit from a cancellation, however the signal is noticed', async () => {
+    const ways: ((signal: AbortSignal) => unknown)[] = [
+      throwIfCancelled,
+      (signal) => signal.throwIfAborted(),
+      (signal) => delay(1000, undefined, { signal }),
+      (signal) => untilCancelled(new Promise(() => undefined), signal),
+    ];
+    const late = AbortSignal.timeout(1);
+    await delay(20);
+    const signals = [
+      [late, 'core.timeout'],
+      [AbortSignal.any([new AbortController().signal, late]), 'core.timeout'],
+      [AbortSignal.abort(), 'core.cancelled'],
+    ] as const;
+    for (const way of ways)
+      for (const [signal, code] of signals) {
+        const error = await Promise.resolve(signal)
+          .then(way)
+          .catch((thrown: unknown) => thrown);
+        assert.equal(toErrorInfo(error).code, code);
+        assert.equal(isCancellation(error), code === 'core.cancelled');
+      }
   });
 
   it('carry a stable code, a next step and their cause', () => {

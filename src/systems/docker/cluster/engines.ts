@@ -124,7 +124,7 @@ export class ClusterEngines {
     let mainError: unknown;
     const [first, others] = await Promise.all([
       this.main(signal).catch((error: unknown) => {
-        if (!anyMain || isCancellation(error)) throw error;
+        if (!anyMain || signal.aborted || isCancellation(error)) throw error;
         mainError = error;
         return undefined;
       }),
@@ -297,7 +297,7 @@ async function tryEngine(
     return { where: address, node, reason: '', found: await identifyNode(engine, limited) };
   } catch (error) {
     const isLate = limited.aborted && !signal.aborted;
-    if (isCancellation(error) && !isLate) throw error;
+    if (signal.aborted || (isCancellation(error) && !isLate)) throw error;
     const reason = isLate
       ? `${address} did not respond within ${timeoutText(limitMs ?? 0)}.`
       : messageOf(error);

@@ -1,6 +1,7 @@
-import { isCancellation, messageOf } from '../../../core/errors';
+import { hasCode, isCancellation, messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { ClusterEngines } from './engines';
+import { assertNoHelperWrites } from '../helperContainers/busyHelpers';
 import { removeLeftovers, removeTemporaryVolumes } from '../helperContainers/helperContainers';
 import { removeJournal } from '../../shared/journal';
 import { readInterruptedRuns, type RunKind } from '../helperContainers/runJournal';
@@ -28,6 +29,7 @@ export async function describeInterruptedRuns(connections: ClusterEngines): Prom
  * journal for the next attempt. Returns messages for both.
  *
  * @param only `plan` leaves the runs that may have changed the cluster to a caller that has its lock
+ * @throws `swarm.uploadOpen` if a helper of a restore could still write
  */
 export async function resumeRuns(
   connections: ClusterEngines,
@@ -65,6 +67,8 @@ export async function resumeRuns(
           messages.push(`Removed temporary objects of ${RUN_NAMES[journal.kind]} on ${node}.`);
       } catch (error) {
         if (isCancellation(error)) throw error;
+        if (journal.kind === 'restore' && hasCode(error, /\.timeout$/))
+          await assertNoHelperWrites(engine, journal.run, signal);
         failures.push(
           `Temporary objects of ${RUN_NAMES[journal.kind]} on ${node} can't be removed now: ${messageOf(error)}`,
         );

@@ -5,7 +5,7 @@ import type * as z from 'zod';
 import { hasCode, throwIfCancelled } from '../../../core/errors';
 import type { ConnectionPool } from '../../shared/http/connectionPool';
 import { exchange } from '../../shared/http/exchange';
-import type { ConnectionErrorContext } from '../../shared/http/httpErrors';
+import { type ConnectionErrorContext, namingPeer } from '../../shared/http/httpErrors';
 import { Link } from '../../shared/http/link';
 import { type HttpReply, toReply } from '../../shared/http/reply';
 import { withRetries } from '../../shared/http/retryPolicy';
@@ -74,7 +74,10 @@ class EngineClient implements ProbedEngine {
 
   async #negotiateVersion({ purpose, signal }: EngineRequest): Promise<string> {
     if (this.#version !== undefined) return this.#version;
-    const { headers } = await this.#overLink(() => this.#ping({ purpose, signal }), true, signal);
+    const { headers } = await this.#overLink(() => this.#ping({ purpose, signal }), true, {
+      purpose,
+      signal,
+    });
     const engineVersion = headers['api-version'];
     if (engineVersion === undefined || !/^\d+\.\d+$/.test(engineVersion)) {
       throw dockerErrors.badAnswer({
@@ -96,7 +99,7 @@ class EngineClient implements ProbedEngine {
   async json<T>(path: string, request: EngineRequest, schema?: z.ZodType<T>): Promise<T> {
     const version = await this.#negotiateVersion(request);
     const attempt = () => this.#requestText(`/v${request.api ?? version}${path}`, request);
-    const text = await this.#overLink(attempt, isRepeatable(path, request), request.signal);
+    const text = await this.#overLink(attempt, isRepeatable(path, request), request);
     let value: unknown;
     try {
       value = text === '' ? undefined : parseExact(text);
@@ -119,7 +122,7 @@ class EngineClient implements ProbedEngine {
   async stream(path: string, request: EngineRequest): Promise<HttpReply> {
     const version = await this.#negotiateVersion(request);
     const attempt = () => this.#request(`/v${request.api ?? version}${path}`, request);
-    return this.#overLink(attempt, isRepeatable(path, request), request.signal);
+    return this.#overLink(attempt, isRepeatable(path, request), request);
   }
 
   async send(path: string, body: Readable | Buffer, request: EngineRequest): Promise<string> {
@@ -127,7 +130,7 @@ class EngineClient implements ProbedEngine {
       const version = await this.#negotiateVersion(request);
       const attempt = () =>
         this.#requestText(`/v${version}${path}`, { method: 'PUT', ...request }, body);
-      return await this.#overLink(attempt, false, request.signal);
+      return await this.#overLink(attempt, false, request);
     } finally {
       if (!Buffer.isBuffer(body)) body.destroy();
     }
@@ -169,7 +172,7 @@ class EngineClient implements ProbedEngine {
     const headers = { ...request.headers, ...UPGRADE_HEADERS };
     const upgrade: EngineRequest = { ...request, method: 'POST', headers };
     const attempt = () => this.#exchange(`/v${version}${path}`, upgrade);
-    const response = await this.#overLink(attempt, false, request.signal);
+    const response = await this.#overLink(attempt, false, request);
     if (response.statusCode !== 101) {
       (await this.#toReply(path, upgrade, response)).body.destroy();
       throw this.#badResponseError('no connection of both directions', purpose, undefined);
@@ -187,8 +190,14 @@ class EngineClient implements ProbedEngine {
     return Promise.resolve();
   }
 
-  #overLink<T>(attempt: () => Promise<T>, mayRepeat: boolean, signal: AbortSignal): Promise<T> {
-    return this.#link?.send(attempt, mayRepeat, signal) ?? attempt();
+  #overLink<T>(
+    attempt: () => Promise<T>,
+    mayRepeat: boolean,
+    { purpose, signal }: EngineRequest,
+  ): Promise<T> {
+    return (this.#link?.send(attempt, mayRepeat, signal) ?? attempt()).catch((error: unknown) => {
+      throw namingPeer(error, this.#name, purpose);
+    });
   }
 
   async #requestText(path: string, request: EngineRequest, upload?: Readable | Buffer) {

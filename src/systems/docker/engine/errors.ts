@@ -1,6 +1,10 @@
 import { ClusterBackupError, errorTable } from '../../../core/errors';
 import { SshError } from '../../../host/network/ssh/failures';
-import { connectionError, type ConnectionErrorContext } from '../../shared/http/httpErrors';
+import {
+  connectionError,
+  namingPeer,
+  type ConnectionErrorContext,
+} from '../../shared/http/httpErrors';
 
 /** Docker's documentation, "Linux post-installation steps" and "Install Docker Desktop on Windows". */
 const SOCKET_ACCESS_ADVICE =
@@ -159,7 +163,7 @@ export function toEngineError(
   purpose: string,
 ): Error {
   const httpError = connectionError(error, context);
-  if (!httpError.code.startsWith('http.')) return httpError;
+  if (!httpError.code.startsWith('http.')) return namingPeer(httpError, context.where, purpose);
   const { where } = context;
   const { cause } = httpError;
   if (cause instanceof SshError) {

@@ -1,6 +1,6 @@
 import { Readable, Transform } from 'node:stream';
 import pLimit, { type LimitFunction } from 'p-limit';
-import { throwIfCancelled } from '../../../core/errors';
+import { abortError } from '../../../core/errors';
 import { redact } from '../../../core/util/redact';
 import { ConnectionPool, forwardingProxy } from './connectionPool';
 import { exchange } from './exchange';
@@ -8,6 +8,7 @@ import {
   connectionError,
   type ConnectionErrorContext,
   httpErrors,
+  namingPeer,
   namingProxy,
   proxyStatusError,
   timeoutText,
@@ -108,7 +109,7 @@ export class HttpClient {
    * @throws HttpStatusError for statuses not accepted; `http.*`; `core.cancelled`
    */
   get(request: HttpRequest): Promise<HttpReply> {
-    return withRetries(() => this.#getOnce(request), this.#shouldRetry, request.signal);
+    return this.#withRetries(() => this.#getOnce(request), request);
   }
 
   /** Like `get`, but reads the whole response into memory as text. */
@@ -118,7 +119,7 @@ export class HttpClient {
       const { body, ...head } = await this.#getOnce({ ...request, isLive: true });
       return { ...head, text: await this.#readText(body, MAX_TEXT_BYTES, request) };
     };
-    return withRetries(attempt, this.#shouldRetry, request.signal);
+    return this.#withRetries(attempt, request);
   }
 
   /**
@@ -160,7 +161,7 @@ export class HttpClient {
       this.#assertAcceptedStatus(request, reply, text);
       return { status: reply.status, headers: reply.headers, text };
     } catch (error) {
-      throwIfCancelled(request.signal);
+      this.#throwIfAborted(request);
       throw failure === undefined ? error : failure.error;
     } finally {
       body.destroy();
@@ -197,6 +198,16 @@ export class HttpClient {
   close(): Promise<void> {
     this.#pool.destroy();
     return Promise.resolve();
+  }
+
+  #withRetries<T>(attempt: () => Promise<T>, { signal }: HttpRequest): Promise<T> {
+    return withRetries(attempt, this.#shouldRetry, signal).catch((error: unknown) => {
+      throw namingPeer(error, this.settings.where);
+    });
+  }
+
+  #throwIfAborted({ signal }: HttpRequest): void {
+    if (signal.aborted) throw namingPeer(abortError(signal.reason), this.settings.where);
   }
 
   /** Sends a request when a connection is free. The connection is in use until the body is closed. */
@@ -248,7 +259,7 @@ export class HttpClient {
     request: HttpRequest,
     body?: Readable,
   ): Promise<HttpReply> {
-    throwIfCancelled(request.signal);
+    this.#throwIfAborted(request);
     const { settings } = this;
     const timeouts = {
       ...settings.timeouts,

@@ -1,7 +1,9 @@
 import {
+  abortError,
   type ClusterBackupError,
   coreErrors,
   errorTable,
+  hasCode,
   isClusterBackupError,
   messageOf,
   rewordError,
@@ -145,8 +147,19 @@ export function connectionError(
   context: ConnectionErrorContext,
 ): ClusterBackupError {
   if (isClusterBackupError(error)) return error;
-  if (context.signal.aborted) return coreErrors.cancelled({ message: 'Cancelled.', cause: error });
+  const { signal, where } = context;
+  if (signal.aborted) return namingPeer(abortError(signal.reason, error), where);
   return namingProxy(classifyError(error, context), context.proxy);
+}
+
+/** Makes a `core.timeout` name what did not respond, and why it was asked. Other errors are returned unchanged. */
+export function namingPeer<T>(error: T, where: string, purpose?: string): T | ClusterBackupError {
+  if (!hasCode(error, 'core.timeout')) return error;
+  const trying = purpose === undefined ? '' : ` Cluster Backup was trying to ${purpose}.`;
+  return coreErrors.timeout({
+    message: `${where} did not respond in time.${trying}`,
+    cause: error,
+  });
 }
 
 /** Adds to an error that the request went through a proxy, which may be the cause. */

@@ -12,6 +12,7 @@ import {
   type HttpUpload,
   isHtml,
 } from './client';
+import { namingPeer } from './httpErrors';
 import { parseRetryAfter, withRetries } from './retryPolicy';
 import type { Tokens } from './tokenCache';
 
@@ -200,7 +201,7 @@ export class JsonApi {
 
   /** Converts an error status into one of the system's errors. Other errors are returned unchanged. */
   #toApiError(error: unknown, { purpose }: ApiRequest): unknown {
-    if (!(error instanceof HttpStatusError)) return error;
+    if (!(error instanceof HttpStatusError)) return namingPeer(error, this.where, purpose);
     const { errors, who, parseErrorMessage } = this.target;
     const { status } = error;
     const serverMessage = `status ${status}: ${error.serverMessage(this.#secrets, parseErrorMessage)}`;

@@ -1,9 +1,9 @@
-import { hasCode, isCancellation } from '../../../core/errors';
+import { hasCode } from '../../../core/errors';
 import { fixedPauses, retry, sleepUnlessCancelled } from '../../../core/util/retry';
 import { withTimeLimit } from '../../../core/util/timeLimit';
 import { untilCancelled } from '../../../core/util/untilCancelled';
 import { SshError } from '../../../host/network/ssh/failures';
-import { httpErrors, timeoutText } from './httpErrors';
+import { httpErrors, namingPeer, timeoutText } from './httpErrors';
 import type { WatchedConnection } from './settings';
 
 /** Few, because over ssh each probe is a login. */
@@ -52,13 +52,7 @@ export class Link {
       if (this.#state === 'broken') await this.#isBack(signal);
       return await this.#repeat(attempt, isRepeatable ? MAX_REPEATS : 0, signal);
     } catch (cause) {
-      const isLate = signal.reason instanceof Error && signal.reason.name === 'TimeoutError';
-      if (!isLate || !isCancellation(cause)) throw cause;
-      throw httpErrors.timeout({
-        message: `${this.where} did not respond in time.`,
-        next: 'Check the network and the load of the cluster, then try again.',
-        cause,
-      });
+      throw namingPeer(cause, this.where);
     }
   }
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { isCancellation, throwIfCancelled } from '../../../core/errors';
+import { hasCode, isCancellation, throwIfCancelled } from '../../../core/errors';
 import { untilCancelled } from '../../../core/util/untilCancelled';
 
 export interface Token<Value = string> {
@@ -50,7 +50,9 @@ export class TokenCache<Value = string> {
     try {
       return await untilCancelled(cached, signal);
     } catch (error) {
-      if (this.#cached === cached && !isCancellation(error)) this.#cached = undefined;
+      const isAbandoned =
+        isCancellation(error) || (signal.aborted && hasCode(error, 'core.timeout'));
+      if (this.#cached === cached && !isAbandoned) this.#cached = undefined;
       throw error;
     }
   }

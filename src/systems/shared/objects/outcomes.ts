@@ -73,7 +73,7 @@ export function unknownResults(changes: readonly PlannedChange[]): ChangeResult[
 
 /** After such an error, each further request would wait and fail too. */
 export function isUnreachable(error: unknown): boolean {
-  return isCancellation(error) || hasCode(error, /^http\.|\.noLeader$/);
+  return isCancellation(error) || hasCode(error, /^http\.|^core\.timeout$|\.noLeader$/);
 }
 
 /** Sends writes with check-and-set, and nothing more once the cluster is unreachable. */

@@ -1,5 +1,5 @@
 import { Readable, type Duplex } from 'node:stream';
-import { coreErrors, throwIfCancelled } from '../../../core/errors';
+import { abortError, coreErrors, throwIfCancelled } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { asError } from '../../../core/util/catchErrors';
 import { untilWritable } from '../../docker/engine/untilWritable';
@@ -107,7 +107,7 @@ class CommandMonitor {
         }),
       );
     });
-    const cancel = (): void => this.#stop(coreErrors.cancelled({ message: 'Cancelled.' }));
+    const cancel = (): void => this.#stop(abortError(context.signal.reason));
     context.signal.addEventListener('abort', cancel, { once: true });
     if (context.signal.aborted) cancel();
     connection.once('error', (error) => {

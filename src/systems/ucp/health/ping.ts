@@ -1,6 +1,6 @@
 import { get } from 'node:https';
 import { isIPv6 } from 'node:net';
-import { coreErrors } from '../../../core/errors';
+import { abortError } from '../../../core/errors';
 import { withTimeLimit } from '../../../core/util/timeLimit';
 import { systemTrust } from '../../../host/network/authorities';
 
@@ -44,7 +44,7 @@ export async function pingController(
   const trust = ca.length > 0 ? { ca: [...ca] } : { secureContext: await systemTrust() };
   return new Promise((resolve, reject) => {
     if (signal.aborted) {
-      reject(coreErrors.cancelled({ message: 'Cancelled.' }));
+      reject(abortError(signal.reason));
       return;
     }
     const timeoutSignal = withTimeLimit(signal, TIMEOUT_MS);
@@ -67,7 +67,7 @@ export async function pingController(
       },
     );
     request.on('error', (error: NodeJS.ErrnoException) => {
-      if (signal.aborted) reject(coreErrors.cancelled({ message: 'Cancelled.' }));
+      if (signal.aborted) reject(abortError(signal.reason));
       else if (timeoutSignal.aborted)
         resolve({ state: 'silent', reason: `no response in ${TIMEOUT_MS / 1000} s` });
       else if (UNTRUSTED_CERT_CODES.has(error.code ?? '')) {

@@ -33,8 +33,17 @@ describe('retry', () => {
 
   it('stops waiting when it is cancelled, and makes no further attempt', async () => {
     const work = failing(5);
-    const waiting = retry(work.run, () => 3_600_000, AbortSignal.timeout(5));
+    const stop = new AbortController();
+    setTimeout(() => stop.abort(), 5);
+    const waiting = retry(work.run, () => 3_600_000, stop.signal);
     await assert.rejects(waiting, { code: 'core.cancelled' });
+    assert.equal(work.calls, 1);
+  });
+
+  it('reports a time limit as a failure, and makes no further attempt', async () => {
+    const work = failing(5);
+    const waiting = retry(work.run, () => 3_600_000, AbortSignal.timeout(5));
+    await assert.rejects(waiting, { code: 'core.timeout', category: 'failed' });
     assert.equal(work.calls, 1);
   });
 

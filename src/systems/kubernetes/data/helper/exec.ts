@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import type { WebSocket } from 'ws';
-import { coreErrors } from '../../../../core/errors';
+import { abortError } from '../../../../core/errors';
 import type { HelperShell } from '../../../../core/ports';
 import { asError } from '../../../../core/util/catchErrors';
 import { shellWord } from '../../../../text/escape';
@@ -114,7 +114,7 @@ export function closeWithOutput(
   output: Readable,
   signal: AbortSignal,
 ) {
-  const cancel = () => output.destroy(coreErrors.cancelled({ message: 'Cancelled.' }));
+  const cancel = () => output.destroy(abortError(signal.reason));
   const ping = setInterval(() => socket.ping(), PING_MS);
   signal.addEventListener('abort', cancel);
   output

@@ -234,14 +234,30 @@ describe('the HTTP client', () => {
     });
   }
 
+  it('names the server when a time limit ends at any stage', async () => {
+    answer = (request, response) => {
+      if (request.url?.endsWith('body')) response.write('beginning');
+      if (request.url?.endsWith('busy')) response.writeHead(503, { 'retry-after': '20' }).end();
+    };
+    for (const path of ['/', '/busy', '/body']) {
+      const reading = client
+        .get({ path, signal: AbortSignal.timeout(200) })
+        .then(({ body }) => body.toArray());
+      await assert.rejects(reading, { code: 'core.timeout', message: / did not respond in time/ });
+    }
+  });
+
   it('can be cancelled at every stage', async () => {
     answer = (request, response) => {
       if (request.url?.endsWith('body')) response.write('beginning');
       if (request.url?.endsWith('busy')) response.writeHead(503, { 'retry-after': '20' }).end();
     };
     await fails(client.get({ path: '/', signal: AbortSignal.abort() }), 'core.cancelled');
-    await fails(client.get({ path: '/', signal: AbortSignal.timeout(50) }), 'core.cancelled');
-    await fails(client.get({ path: '/busy', signal: AbortSignal.timeout(50) }), 'core.cancelled');
+    for (const path of ['/', '/busy']) {
+      const soon = new AbortController();
+      setTimeout(() => soon.abort(), 50);
+      await fails(client.get({ path, signal: soon.signal }), 'core.cancelled');
+    }
     const stop = new AbortController();
     const { body } = await client.get({ path: '/body', signal: stop.signal });
     setTimeout(() => stop.abort(), 100);
