@@ -1,7 +1,7 @@
 import { type Advice, type AdvicePart, advise, nextStep } from '../core/advice';
 import type { RestoreResult } from '../core/operations/restore/preparedRestore';
 import { type AnyRestorePlan, isHostedPlan } from '../core/model/plan';
-import { applicableEntries, type Notice } from '../core/model/sheet';
+import { type Notice } from '../core/model/sheet';
 import { shellWord } from '../text/escape';
 import { attentionText, exceptionText, problemNotice, shortfallTitle } from './restoreOutcome';
 
@@ -43,37 +43,28 @@ function backupCommand(plan: AnyRestorePlan): AdvicePart {
  * The verdict on a restore in a terminal, with the next step.
  *
  * @param back the safety backup that `--go-back` takes
- * @param conflictAdvice names the option that replaces what was skipped
  */
 export function restoredNotice(
   plan: AnyRestorePlan,
   result: Omit<RestoreResult, 'safetyBackup'> & { safetyBackup?: string | undefined },
   back: string | undefined,
-  conflictAdvice = '',
 ): Notice {
   const { cluster } = plan;
   const { safetyBackup, changes, shortfalls = [] } = result;
   const problem = problemNotice(plan, changes);
-  const first = applicableEntries([
-    shortfalls.some(({ cause }) => cause === 'conflict') && conflictAdvice,
-    problem ? correctionText(result) : 'Check that your applications work.',
-  ]).join(' ');
+  const first = problem ? correctionText(result) : 'Check that your applications work.';
   const saved = safetyBackup ? ` The previous state is in safety backup ${safetyBackup}.` : '';
   const step = nextStep(
     back === undefined
       ? advise`${first} Then run ${backupCommand(plan)}.${saved}`
       : advise`${first} ${goBackAdvice(plan, back)}`,
   );
-  const missing = shortfalls.length > 0 && { text: shortfalls.map(({ text }) => text).join('\n') };
-  if (problem) {
-    const title = [`${problem.title}.`, ...shortfalls.map(({ text }) => text)].join(' ');
-    return { ...problem, title, ...step };
-  }
+  if (problem) return { ...problem, title: `${problem.title}.`, ...step };
   const id = isHostedPlan(plan) ? undefined : plan.backupId;
   const source = id === undefined ? plan.source : `backup ${id}`;
-  if (missing) {
+  if (shortfalls.length > 0) {
     const title = `${shortfallTitle(`"${cluster}"`, shortfalls)} from ${source}.`;
-    return { tone: 'warning', title, ...missing, ...step };
+    return { tone: 'warning', title, ...step };
   }
   const rest = attentionText(changes) || exceptionText(plan, 0);
   const title = `Restored "${cluster}" from ${source}${rest}.`;

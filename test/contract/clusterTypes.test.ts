@@ -53,6 +53,7 @@ const EXCEPTIONS: Record<string, string[]> = {
   'core/model/backupFacts.ts': ['raft'],
   'core/operations/undo/order.ts': ['raft'],
   'sheets/backup.ts': ['raft'],
+  'sheets/backupsTable.ts': ['raft'],
   'sheets/backupPage.ts': ['raft'],
   // The name of the YAML form of an object. It is part of the addresses of tabs that the editor reopens.
   'core/ports/inspect.ts': ['compose'],

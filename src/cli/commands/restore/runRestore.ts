@@ -138,8 +138,10 @@ async function restoreAndPrint(
   const back = typeof revert === 'object' ? revert.safetyBackup : undefined;
   // The safety backup of a way out does not have the previous state.
   const shown = step ? { ...result, safetyBackup: undefined } : result;
-  const verdict = restoredNotice(plan, shown, back, replaceAdvice(plan, step !== undefined));
+  const verdict = restoredNotice(plan, shown, back);
   out.fitted(resultForms(plan, result, verdict, system?.countTitles));
+  for (const { cause, text } of result.shortfalls ?? [])
+    out.warn(cause === 'conflict' ? `${text} ${replaceAdvice(plan, step !== undefined)}` : text);
   const isIncomplete = result.shortfalls ?? result.changes?.some(({ problem }) => problem);
   if (isIncomplete) cli.outcome.exit = EXIT.incomplete;
   return result;

@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
+import { coreErrors } from '../../../core/errors';
+import type { SnapshotReport } from '../../../core/ports';
 import { VERSION } from '../../../core/version';
 import { assertKnownVersion, snapshotErrors } from '../../../archives/snapshotErrors';
 import {
@@ -175,4 +177,10 @@ function parseManifest(bytes: Buffer): SwarmManifest {
     claim('an image', folder, folder === imageFolder(name));
   }
   return manifest;
+}
+
+/** @throws `core.planChanged` unless it is the head that the verification has read */
+export function assertHeadUnchanged({ sha256 }: SwarmHead, facts: SnapshotReport['facts']): void {
+  if (sha256 === facts['headSha256']) return;
+  throw coreErrors.planChanged({ message: 'The backup has changed since it was verified.' });
 }

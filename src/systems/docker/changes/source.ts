@@ -3,7 +3,7 @@ import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotReport } from '../../../core/ports';
 import type { SparseFiles } from '../../../archives/tar/holes';
-import type { SwarmHead } from '../archive/headReader';
+import { assertHeadUnchanged, type SwarmHead } from '../archive/headReader';
 import {
   type ContentSummary,
   type DatabaseDump,
@@ -34,7 +34,7 @@ export function buildRestoreSource(
   { facts, amounts, tables, databases }: SnapshotReport,
   choices: RestoreChoices = {},
 ): RestoreSource {
-  assertHeadUnchanged(head, { facts });
+  assertHeadUnchanged(head, facts);
   const { manifest, definitions } = head;
   const checksums = new Map(factLines(facts['contents']).map(parseChecksumLine));
   const refused = refusalsOf(facts);
@@ -130,13 +130,4 @@ function parseSparseLine(line: string): [string, SparseFiles] {
 function parseChecksumLine(line: string): [string, { sha256: string; bytes: number }] {
   const [sha256 = '', bytes = '', ...folder] = line.split(' ');
   return [folder.join(' '), { sha256, bytes: Number(bytes) }];
-}
-
-/** @throws `core.planChanged` */
-export function assertHeadUnchanged(
-  { sha256 }: SwarmHead,
-  { facts }: Pick<SnapshotReport, 'facts'>,
-): void {
-  if (sha256 === facts['headSha256']) return;
-  throw coreErrors.planChanged({ message: 'The backup has changed since it was verified.' });
 }

@@ -158,7 +158,10 @@ async function followActivity(api: UpsunApi, task: PlatformTask, started: UpsunA
     ]);
     return requireSuccess(latest, capitalised(subject), lines);
   } catch (error) {
-    throw isCancellation(error) ? await cancelActivity(api, task, latest) : error;
+    if (isCancellation(error)) throw await cancelActivity(api, task, latest);
+    // Nobody waits for it any more.
+    if (hasCode(error, 'core.timeout')) await cancelActivity(api, task, latest);
+    throw error;
   } finally {
     logController.abort();
     await reading;

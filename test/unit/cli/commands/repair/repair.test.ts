@@ -43,7 +43,10 @@ describe('repair', () => {
 
   it('runs the selected step after its own confirmation, and looks again', async () => {
     const { code, out, err } = await run(['repair'], halfRestored({ typed: '2\nprod' }));
-    assert.match(err, /1\. Finish the restore[^]*2\. Keep the files[^]*Type the cluster's name/);
+    assert.match(
+      err,
+      /1\. Finish the restore[^]*2\. Keep what is half restored[^]*Type the cluster's name/,
+    );
     assert.match(out, /kept as they are\.\n\nNothing to repair in prod\.\n$/);
     assert.equal(code, 0);
   });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { plannedShortfalls } from '../../../../../src/core/operations/restore/shortfalls';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -246,11 +247,13 @@ describe('a restore of selected objects on the command line', () => {
     assert.doesNotMatch(await textWith(CHANGES), /replaced\s+too/);
   });
 
-  it('sends the plan that was shown, reports each result, and warns about skipped objects', async () => {
-    const outcome = await run([...to, '--yes'], world());
-    assert.equal(outcome.code, 0);
+  it('sends the plan that was shown, reports each result, and ends with 4 for skipped objects', async () => {
+    const shortfalls = plannedShortfalls(itemised());
+    const restore = () => Promise.resolve({ checks: [], changes: results, shortfalls });
+    const outcome = await run([...to, '--yes'], world({ operations: { restore } }));
+    assert.equal(outcome.code, 4);
     assert.deepEqual((paramsOfCall(outcome, 'restore') as { plan: unknown }).plan, itemised());
-    assert.match(outcome.out, /Restored "prod" .*, except for 2 objects\.\n/);
+    assert.match(outcome.out, /"prod" was not restored completely from /);
     assert.match(outcome.out, /service\/web_db: created\n/);
     assert.match(outcome.err, /Warning: .* conflict: 1 object/);
     assert.match(outcome.err, /1 object\s+\(\w+\/\S+\)\.[^]*--conflict\s+replace/);

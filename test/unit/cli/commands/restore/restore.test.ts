@@ -124,9 +124,12 @@ describe('restore on the command line', () => {
   });
 
   it('does not go back to a backup that no restore has made', async () => {
-    const outcome = await run([...to, '--go-back', '--yes'], world());
+    const outcome = await run(
+      [...to, '--go-back', '--yes'],
+      world({ operations: { wayBack: () => Promise.resolve(undefined) } }),
+    );
     assert.equal(outcome.code, 2);
-    assert.match(outcome.err, /no record of a finished restore/);
+    assert.match(outcome.err, /no record of a restore/);
     assert.equal(paramsOfCall(outcome, 'restore'), undefined);
   });
 

@@ -15,14 +15,23 @@ describe('The check after a Kubernetes restore', () => {
     wanted: secret({ password: 'b2xk' }),
   };
 
-  it('fails for an object that is gone', () => {
-    assert.equal(compareRestored(step, undefined)?.result, 'failed');
+  it('finds an object that is gone', () => {
+    assert.match(compareRestored(step, undefined)?.difference ?? '', /deleted since/);
+  });
+
+  it('does not count what another program has written since', () => {
+    const changed = secret({ password: 'bmV3' });
+    const managedFields = [{ manager: 'operator', time: '2027-01-01T00:00:00Z' }];
+    const metadata = { ...changed.metadata, managedFields };
+    const { difference, warning } = compareRestored(step, { ...changed, metadata }) ?? {};
+    assert.equal(difference, undefined);
+    assert.match(warning ?? '', /A program has changed it since/);
   });
 
   it('names a changed value without showing a secret, and ignores additions', () => {
-    const { warning = '' } = compareRestored(step, secret({ password: 'bmV3' })) ?? {};
-    assert.match(warning, /data\.password/);
-    assert.doesNotMatch(warning, /b2xk|bmV3/);
+    const { difference = '' } = compareRestored(step, secret({ password: 'bmV3' })) ?? {};
+    assert.match(difference, /data\.password/);
+    assert.doesNotMatch(difference, /b2xk|bmV3/);
     assert.equal(compareRestored(step, secret({ password: 'b2xk', token: 'bmV3' })), undefined);
   });
 

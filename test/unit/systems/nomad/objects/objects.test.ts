@@ -90,8 +90,8 @@ describe('Single Nomad objects', () => {
 
   it('are compared after the write', async () => {
     const writer = new ObjectWriter(accessTo({ ...VARIABLE, Items: { key: 'new' } }));
-    const { warning } = await writer.write('a', variable(), 7);
-    assert.equal(warning, 'It differs from the backup: key: other value.');
+    const { difference } = await writer.write('a', variable(), 7);
+    assert.equal(difference, 'It differs from the backup: key: other value.');
   });
 
   it('are not sent after the leader is lost', async () => {

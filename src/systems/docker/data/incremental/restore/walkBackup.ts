@@ -5,10 +5,9 @@ import type { ItemisedRequest, RunContext, SnapshotReport } from '../../../../..
 import { asError } from '../../../../../core/util/catchErrors';
 import { EntryChecker } from '../../../../../archives/tar/entryChecker';
 import { InnerTar } from '../../../archive/contentVerifier';
-import type { SwarmHead } from '../../../archive/headReader';
+import { assertHeadUnchanged, type SwarmHead } from '../../../archive/headReader';
 import { isStreamed } from '../../../archive/layout';
 import { readSwarmHead, walkSwarmArchive, type WalkHandlers } from '../../../archive/walkArchive';
-import { assertHeadUnchanged } from '../../../changes/source';
 import { EntryListings } from '../../entryListings';
 import { TAR_END } from './engineTar';
 import { repositoryContents, type RepositoryContents } from './repositoryContent';
@@ -34,7 +33,7 @@ export function walkBackup(
   return walkSwarmArchive(stream, {
     ...handlers,
     head(head) {
-      assertHeadUnchanged(head, content);
+      assertHeadUnchanged(head, content.facts);
       contents = repositoryContents(head, content.incremental, data, context);
       return handlers.head?.(head);
     },
