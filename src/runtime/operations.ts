@@ -10,7 +10,6 @@ import { hostedAction } from '../core/operations/backupStorage';
 import { planRestore } from '../core/operations/restore/planRestore';
 import type { PlanOptions } from '../core/operations/restore/systemPlan';
 import { isInBackupFolder, deleteBackup } from '../core/operations/prune/deleteBackup';
-import type { CompareWithSource } from '../core/operations/restore/replaced';
 import { restore } from '../core/operations/restore/restore';
 import { withLastRestored } from '../core/operations/restore/lastRestored';
 import type { StoredSource } from '../core/operations/storedSource';
@@ -46,7 +45,8 @@ import type { SourceRef } from './storage/sourceRef';
 import { formatToRestore } from './cluster/sourceFormat';
 import { createEncryptionOperations } from './calls/encryptionOperations';
 import { createPassphraseOperations } from './calls/passphraseOperations';
-import { planWithDifferences } from './calls/planWithDifferences';
+import { planWithDifferences } from '../core/operations/restore/planWithDifferences';
+import { deleteCaches, withCachesLoaded, withCachesStored } from './calls/planCaches';
 import { createPolicyOperations } from './calls/policyOperations';
 import { createRefillOperations } from './calls/refillOperations';
 import { createRehearsalOperations } from './calls/rehearsalOperations';
@@ -199,28 +199,18 @@ export function createOperations(options: OperationsOptions) {
           planRestore(ref, deps, planOptions, context),
         );
       }
-      const plan = { ...planOptions, known: known && !isHostedPlan(known) ? known : undefined };
+      const earlier =
+        known && !isHostedPlan(known) ? await withCachesLoaded(known, options.state) : undefined;
+      const plan = { ...planOptions, known: earlier };
       const namedId = source.kind === 'backup' ? source.id : undefined;
       const read = async (stored: StoredSource) => {
-        const made = await withClusterDependencies(cluster, options, context.log, async (deps) =>
-          planWithDifferences(
-            stored,
-            threaded(
-              {
-                ...deps,
-                format: await formatToRestore(
-                  stored,
-                  { ...deps, ...defined({ decryption }) },
-                  context,
-                ),
-              },
-              decryption,
-            ),
-            plan,
-            options,
-            context,
-          ),
-        );
+        const made = await withClusterDependencies(cluster, options, context.log, async (own) => {
+          const reading = { ...own, ...defined({ decryption }) };
+          const format = await formatToRestore(stored, reading, context);
+          const deps = threaded({ ...reading, format });
+          const comparison = new SourceComparison(stored, deps, options, context);
+          return planWithDifferences(stored, deps, plan, comparison, context);
+        });
         await reportLostData(made, stored, decryption, context);
         if (stored.rivals !== undefined)
           made.items.push(
@@ -232,7 +222,8 @@ export function createOperations(options: OperationsOptions) {
           ? made
           : { ...made, ...defined({ readFrom: stored.backup?.path }) };
       };
-      return readSource(source, context, read, { only: plan.known?.readFrom });
+      const made = await readSource(source, context, read, { only: earlier?.readFrom });
+      return withCachesStored(made, options.state);
     },
 
     /**
@@ -303,16 +294,17 @@ export function createOperations(options: OperationsOptions) {
             source.kind === 'backup' && stored.inFolder !== undefined
               ? openBackupFolder(backupFolderOptions(source.backupFolder, c.log))
               : deps.backupFolder;
-          const comparison = new SourceComparison(stored, deps, c);
-          const compare: CompareWithSource = async (safetyBackup) =>
-            comparison.differencesFrom(await comparison.openIndex(), safetyBackup);
+          const comparison = new SourceComparison(stored, deps, options, c);
+          const compare = (safetyBackup?: string) => comparison.differencesFrom(safetyBackup);
+          const confirmed = {
+            ...restoreOptions,
+            plan: await withCachesLoaded(plan, options.state),
+          };
           const restored = await withLastRestored(stored.inFolder, backupFolder, c, () =>
-            restore(stored, deps, { ...restoreOptions, compare }, c).catch(
-              async (error: unknown) => {
-                await reportDamageBehind(error, stored, c);
-                throw error;
-              },
-            ),
+            restore(stored, deps, { ...confirmed, compare }, c).catch(async (error: unknown) => {
+              await reportDamageBehind(error, stored, c);
+              throw error;
+            }),
           );
           if (plan.choices?.only === undefined) await continueLine(deps, stored, c.log);
           return restored;
@@ -320,6 +312,7 @@ export function createOperations(options: OperationsOptions) {
       // Another file needs another plan, so a restore never starts again by itself.
       const reading = { only: plan.readFrom, hasOutput: () => true };
       const result = await readSource(source, context, read, reading);
+      await deleteCaches(plan, options.state);
       if (plan.choices?.only === undefined)
         await stopAwaitingRestore(restoreOptions.cluster, context, plan.backupId);
       if (result.safetyBackup !== undefined)

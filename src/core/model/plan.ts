@@ -176,6 +176,13 @@ export type CachedReads = Readonly<
  */
 export type FileListings = Readonly<Record<string, readonly string[]>>;
 
+/** Decrypts one temporary file. */
+interface SealKey {
+  bytes: number;
+  key: string;
+  tag: string;
+}
+
 export type DifferingPaths = Record<keyof Differences, string[]>;
 
 /** The fields of every restore plan. Plain data: it is sent between processes and printed by `--json`. */
@@ -243,11 +250,11 @@ export interface RestorePlan extends PlannedRestore {
    * `StoredSource.version` at the time of the verification. If it differs later, that verification no longer counts.
    */
   sourceVersion?: string;
-  /** Cached reads of the cluster, for later plans and the restore. */
+  /** Opens the `cachedReads` and `listings` of a plan that has left its operation. Never shown or stored. */
+  caches?: { folder: string; listings?: SealKey; reads?: SealKey | undefined };
+  /** Cached reads of the cluster, for later plans and the restore. Callers get `caches` instead. */
   cachedReads?: CachedReads;
-  /**
-   * With these, later plans and the restore need not read the backup again to list its files. Never shown or stored.
-   */
+  /** With these, later plans and the restore need not list the backup's files again. Callers get `caches` instead. */
   listings?: FileListings;
   /** The scope of the safety backup. Default: everything. */
   safetyScope?: BackupScope;

@@ -5,8 +5,8 @@ export function withoutValues<Plan extends AnyPlan>(plan: Plan): Plan {
   const changes = plan.changes
     ?.filter(({ chosen, action }) => chosen && action !== 'leave')
     .map(withoutObjectValues);
-  const caches = { listings: undefined, cachedReads: undefined, countedRows: undefined };
-  return { ...plan, ...caches, changes };
+  const reads = { caches: undefined, listings: undefined, cachedReads: undefined };
+  return { ...plan, ...reads, countedRows: undefined, changes };
 }
 
 function withoutObjectValues(change: PlannedChange): PlannedChange {

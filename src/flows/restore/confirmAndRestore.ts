@@ -31,8 +31,8 @@ export type RestoreEnd = { plan: AnyRestorePlan } & (
 /** Returns what the next plan may reuse after the cluster has changed. That is nothing for a whole snapshot, which must be read again to be compared. */
 export function withoutClusterReads(plan: AnyRestorePlan): AnyRestorePlan | undefined {
   if (isHostedPlan(plan) || plan.changes === undefined) return undefined;
-  const { cachedReads: _reads, countedRows: _rows, ...ofBackup } = plan;
-  return ofBackup;
+  const { caches, countedRows: _rows, ...ofBackup } = plan;
+  return { ...ofBackup, ...(caches && { caches: { ...caches, reads: undefined } }) };
 }
 
 /** Shows the plan, and restores when the user has confirmed it. Returns undefined if the user wanted only the plan. */

@@ -4,37 +4,81 @@ import { Lister } from '../../core/index/lister';
 import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
 import { withOmitted } from '../../core/contents/omittedObjects';
-import { readLiveListing } from '../../core/operations/liveContents';
+import type { SourceComparer } from '../../core/operations/restore/planWithDifferences';
+import type { ContentsReaders } from '../../core/operations/restore/newerThanRestore';
+import { readLiveContents, readLiveListing } from '../../core/operations/liveContents';
 import { entryDifferences } from '../../core/operations/restore/entryDifferences';
 import { type StoredSource, folderSource } from '../../core/operations/storedSource';
 import { verifySource } from '../../core/operations/verifySource';
 import type { BackupSource, ClusterDependencies, RunContext } from '../../core/ports';
 import { type ClusterIndex, openClusterIndex } from '../indexing/clusterIndex';
+import type { OperationsOptions } from '../messages/workerMessages';
+import { openBackupContents, type OpenContents, withTempFiles } from './openContents';
 
-/** Compares a backup that replaces a whole cluster with that cluster, or with one of its backups. */
-export class SourceComparison {
+/** Compares through the cluster's index, so that no backup is read twice. */
+export class SourceComparison implements SourceComparer {
   /** Set once the source was read in `whileListing`. */
   #lister: Lister | undefined;
-  /** Set once a cluster was read whose snapshots may be unloadable. */
+  #index: ClusterIndex | undefined;
   liveGaps: BackupSource['gaps'];
 
   constructor(
     private readonly source: StoredSource,
     private readonly deps: ClusterDependencies,
+    private readonly folders: Pick<OperationsOptions, 'state'>,
     private readonly context: RunContext,
   ) {}
 
-  /** Returns undefined if the backup folder is lost. */
-  openIndex(): Promise<ClusterIndex | undefined> {
-    const { backupFolder, name: cluster, decryption } = this.deps;
-    return openClusterIndex(
-      { backupFolder: backupFolder.location, cluster, decryption },
-      this.context,
-    ).catch(() => undefined);
+  async whileListing<T>(verify: (deps: ClusterDependencies) => Promise<T>): Promise<T> {
+    return this.#whileListing(await this.#openIndex(), verify);
   }
 
-  /** Runs work that verifies the source. Unless the index has the source, that also lists its objects. */
-  async whileListing<T>(
+  async backups() {
+    const index = await this.#openIndex();
+    const own = index?.find(this.source.backup?.manifest.id);
+    return (index?.backups ?? []).map((backup) => ({
+      backup,
+      isIndexed: index?.table.has(backup.id) === true,
+      isSource: backup === own,
+    }));
+  }
+
+  async withContents<T>(use: (readers: ContentsReaders) => Promise<T>): Promise<T> {
+    const { deps, folders, context } = this;
+    const toClose: OpenContents[] = [];
+    const kept = (opened: OpenContents) => {
+      toClose.push(opened);
+      return opened.contents;
+    };
+    const readCluster = () =>
+      withTempFiles(folders, async (openTempFile) => ({
+        contents: await readLiveContents(deps, openTempFile, context),
+      })).then(kept);
+    const openBackup = (id: string) => {
+      const backup = { kind: 'backup', backupFolder: deps.backupFolder.location, id } as const;
+      return openBackupContents(backup, deps.decryption, folders, context).then(kept);
+    };
+    try {
+      return await use({ readCluster, openBackup });
+    } finally {
+      for (const { close } of toClose) close();
+    }
+  }
+
+  /**
+   * Returns undefined if the backup folder is lost.
+   *
+   * @param backupId a backup that it must have, which may be newer than the last call
+   */
+  async #openIndex(backupId?: string): Promise<ClusterIndex | undefined> {
+    if (this.#index && (backupId === undefined || this.#index.find(backupId))) return this.#index;
+    const { backupFolder, name: cluster, decryption } = this.deps;
+    const where = { backupFolder: backupFolder.location, cluster, decryption };
+    this.#index = await openClusterIndex(where, this.context).catch(() => undefined);
+    return this.#index;
+  }
+
+  async #whileListing<T>(
     index: ClusterIndex | undefined,
     verify: (deps: ClusterDependencies) => Promise<T>,
   ): Promise<T> {
@@ -46,21 +90,13 @@ export class SourceComparison {
     );
   }
 
-  /**
-   * Returns undefined after a failure, because a restore must also work for a cluster that has lost its leader.
-   *
-   * @param backupId default: the cluster itself
-   */
-  async differencesFrom(
-    index: ClusterIndex | undefined,
-    backupId?: string,
-  ): Promise<Difference[] | undefined> {
+  async differencesFrom(backupId?: string): Promise<Difference[] | undefined> {
     const { format, definition } = this.deps;
     if (!(backupId ?? definition.capabilities.inside?.live)) return undefined;
     try {
       return await (format.walker === undefined
         ? this.#compareEntries(backupId)
-        : this.#compare(index, backupId));
+        : this.#compare(await this.#openIndex(backupId), backupId));
     } catch (error) {
       this.context.log.info(`The cluster could not be compared: ${toErrorInfo(error).message}`);
       return undefined;
@@ -106,7 +142,7 @@ export class SourceComparison {
 
   async #listSource() {
     if (this.#lister === undefined) {
-      const { error } = await this.whileListing(undefined, (deps) =>
+      const { error } = await this.#whileListing(undefined, (deps) =>
         verifySource(this.source, deps, this.context),
       );
       if (error !== undefined) throw fromErrorInfo(error);

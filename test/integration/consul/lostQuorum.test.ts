@@ -137,7 +137,7 @@ describe('Consul: three servers with ACLs and TLS, through each loss @repeatable
     await assertValue('kept');
   });
 
-  it('leads from empty servers to a restore that exits with 0', async () => {
+  it('leads from empty servers to a restore', async () => {
     await Promise.all(SERVERS.map(consul.stopServer));
     assert.match((await command('repair')).text, /None of the 3 addresses.*start empty ones/);
     for (const server of SERVERS) {
@@ -149,7 +149,14 @@ describe('Consul: three servers with ACLs and TLS, through each loss @repeatable
     const step = await printedSteps(/servers are new/);
     await Promise.all(SERVERS.map(consul.startServer));
     await statusWith(/healthy.*does not know this token/);
-    const early = await command('restore', 'prod', '--yes');
+    const early = await waitFor(
+      'the end of the legacy mode in which new servers start their ACLs',
+      async () => {
+        const refused = await command('restore', 'prod', '--yes');
+        return refused.text.includes('legacy mode') ? undefined : refused;
+      },
+      PATIENCE,
+    );
     assert.equal(early.code, 3);
     assert.match(early.text, /"consul acl bootstrap"/);
 
@@ -166,7 +173,8 @@ describe('Consul: three servers with ACLs and TLS, through each loss @repeatable
     const withToken = new CliWorkspace(at.folder, { TOKEN: token });
     const plan = await runPrinted(withToken, step('restore'));
     const [restore] = /cluster-backup restore \w{26}.*/.exec(plan) ?? assert.fail(plan);
-    const printed = await runPrinted(withToken, [restore]);
+    const printed = await runPrinted(withToken, [`${restore} || echo "exit $?"`]);
+    assert.match(printed, /exit 4/);
     assert.match(
       printed.replace(/\s+/g, ' '),
       /were not compared.*token from the time of the backup/,

@@ -302,9 +302,9 @@ export function assertRestorePossible(plan: AnyRestorePlan): void {
   throw notPossibleError(plan, reason + rest, next);
 }
 
-/** Returns a plan with its released member names. */
+/** Returns a plan without what only its restore needs. */
 function planDocument(plan: AnyRestorePlan): object {
   if (isHostedPlan(plan)) return plan;
-  const { cachedReads, listings: _, sourceVersion: _version, ...rest } = plan;
-  return { ...rest, ...defined({ looks: cachedReads }) };
+  const { caches: _caches, sourceVersion: _version, ...shown } = plan;
+  return shown;
 }

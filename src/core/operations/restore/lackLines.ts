@@ -18,6 +18,16 @@ const OTHER_CAUSES = new Set([
   'uncheckedPipe',
 ]);
 
+/** With these causes, the backup has the data, but it may be damaged. The databases are asked after the restore. */
+const DOUBTS = new Set<string>([
+  'changedWhileRead',
+  'databaseCrashed',
+  'dumpInexact',
+  'dumpOnly',
+  'liveDatabase',
+  'rewritten',
+]);
+
 /** Names what a backup is known to lack of the selected data, unless the plan says so already. */
 export function lackLines(
   backup: Pick<Manifest, 'incomplete' | 'halfRestored' | 'gaps' | 'inventory'>,
@@ -44,9 +54,12 @@ export function lackLines(
     ({ id, cause }) => !OTHER_CAUSES.has(cause) && isSelected(id),
   );
   const inventory = backup.inventory && { ...backup.inventory, lacking, lost: [] };
-  const texts = [...gaps, ...inventoryReasons({ inventory }, cluster)].map(({ text }) => text);
+  const reasons = inventoryReasons({ inventory }, cluster);
+  const texts = [...gaps, ...reasons].map(({ text }) => text);
+  const causes = [...gaps.map(({ cause }) => cause), ...reasons.map(({ code }) => code)];
+  const isLack = missing.length > 0 || causes.some((cause) => !DOUBTS.has(cause));
   if (missing.length > 0) texts.unshift(missingObjectsText(missing));
   if (texts.length === 0) return [];
   const title = 'This backup may not bring all data back';
-  return [warning('core.lacking', title, texts.join(' '), { isLack: true })];
+  return [warning('core.lacking', title, texts.join(' '), isLack ? { isLack } : {})];
 }

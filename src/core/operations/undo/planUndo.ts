@@ -19,7 +19,7 @@ import { isActiveChange } from '../../model/restoreChoices';
 import { defined } from '../../util/defined';
 import { otherClusterWarning } from '../restore/planRestore';
 import { whyUnwritable, withSafetyDecided } from '../restore/safetyPlan';
-import { newerThanRestoreLine } from './newerThanRestore';
+import { newerThanRestoreLine } from '../restore/newerThanRestore';
 import { isLaterState } from './order';
 import { choicesByChange, chooser, namedPaths, selectorsOf } from './selection';
 import { type Comparison, decideChanges, versionsOf } from './threeVersions';

@@ -1,11 +1,11 @@
 import { isUtf8 } from 'node:buffer';
 import { compareContents, type Difference, isCovered } from '../../contents/compare';
-import { isSameVersion } from '../../contents/fingerprint';
 import { throwIfCancelled } from '../../errors';
 import type { UndoChange, UndoVersion } from '../../model/changeTypes';
 import type { UndoChoices } from '../../model/plan';
 import type { Contents, ContentsObject, Undoer, UndoRequest, UndoWrite } from '../../ports';
 import { defined } from '../../util/defined';
+import { areSame } from '../sameVersion';
 import { chooser } from './selection';
 
 /** These limits keep a plan small enough to send and to print. */
@@ -102,15 +102,6 @@ export function versionsOf(
 
 export function versionOf(undoer: Undoer, now: ContentsObject | undefined): string | undefined {
   return now && undoer.version(now);
-}
-
-export async function areSame(
-  undoer: Undoer,
-  one: ContentsObject | undefined,
-  other: ContentsObject | undefined,
-): Promise<boolean> {
-  if (one === undefined || other === undefined) return one === other;
-  return isSameVersion(one, other) || ((await undoer.same?.(one, other)) ?? false);
 }
 
 /** An object that is missing from a partial backup may have existed. */

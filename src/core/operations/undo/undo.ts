@@ -18,7 +18,8 @@ import { backUpWithFallback, makeSafetyBackupOrFail } from '../restore/safetyBac
 import { endRestores, readRecords, revertedBy } from '../restore/unfinishedRecords';
 import { compareWithCluster, prepareWrites, undoFingerprint, type UndoSources } from './planUndo';
 import { selectExactly } from './selection';
-import { allDifferences, areSame, type Comparison, versionOf } from './threeVersions';
+import { areSame } from '../sameVersion';
+import { allDifferences, type Comparison, versionOf } from './threeVersions';
 import type { UndoResult } from './undoResult';
 import { withDeletedDataSaved } from './deletedData';
 

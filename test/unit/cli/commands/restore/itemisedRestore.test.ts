@@ -58,12 +58,12 @@ function world(changes: CliScenario = {}, planned = itemised()): CliScenario {
 const to = ['restore', ID, '--to', 'prod'];
 
 describe('a restore of selected objects on the command line', () => {
-  it('prints the cached reads of a plan under their released name', async () => {
-    const cachedReads = { 'volume/node1/data': { found: 'same', at: 1 } };
-    const scenario = world({}, { ...itemised(), cachedReads });
+  it('does not print the keys to what a plan has read', async () => {
+    const caches = { folder: 'folder', reads: { bytes: 1, key: 'the key', tag: '' } };
+    const scenario = world({}, { ...itemised(), caches });
     const { out } = await run([...to, '--dry-run', '--json'], scenario);
-    const { plan } = JSON.parse(out) as { plan: Record<string, unknown> };
-    assert.deepEqual([plan['looks'], plan['cachedReads']], [cachedReads, undefined]);
+    assert.match(out, /"changes"/);
+    assert.doesNotMatch(out, /the key/);
   });
 
   it('prints each object under its stack, readable at 80 columns', async () => {

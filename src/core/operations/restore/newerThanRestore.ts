@@ -6,20 +6,23 @@ import type { Manifest } from '../../model/model';
 import type { PlanLine } from '../../model/plan';
 import { warning } from '../../model/planLines';
 import type { ClusterDependencies, Contents, RunContext } from '../../ports';
-import { findWayBack } from '../restore/recordDetails';
-import { areSame } from './threeVersions';
+import { findWayBack } from './recordDetails';
+import { areSame } from '../sameVersion';
 
 const CODE = 'core.undoNewer';
 
 export const isNewerThanRestoreLine = ({ code }: PlanLine): boolean => code === CODE;
 
-interface GoingBack {
+export interface ContentsReaders {
+  readCluster: () => Promise<Contents>;
+  openBackup: (id: string) => Promise<Contents>;
+}
+
+interface GoingBack extends ContentsReaders {
   /** Of the backup that the plan goes back to. */
   manifest: Manifest | undefined;
   /** The objects that the plan writes or deletes. */
   paths: readonly string[];
-  readCluster: () => Promise<Contents>;
-  openBackup: (id: string) => Promise<Contents>;
 }
 
 /** Warns of the objects that no longer have the values that the restore gave them. */
