@@ -1,5 +1,8 @@
+import { fixedBy } from '../../core/advice';
+import { resumeAdvice } from '../../core/backups/halfRestored';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { ClusterStatus } from '../../core/model/model';
+import { unfinishedText } from '../../core/operations/replace/unfinishedText';
 import { withGoneCopies } from '../../core/verdict/goneCopies';
 import { withStopped } from '../../core/verdict/stopped';
 import type { Cli } from '../cli';
@@ -13,7 +16,7 @@ interface LiveFindings {
   isCronStopped: boolean;
 }
 
-/** Returns the verdict as `status` and `status --deep` show it: with stopped workloads, gone copies and a stopped cron. */
+/** Returns the verdict as `status` and `status --deep` show it: with a killed restore, stopped workloads, gone copies and a stopped cron. */
 export async function withLiveFindings(
   { services }: Cli,
   config: ClusterConfig,
@@ -25,11 +28,31 @@ export async function withLiveFindings(
     return isGone && verdict.backup ? [verdict.backup.id] : [];
   };
   const withCopies = withGoneCopies(verdict, goneAt, config.name);
-  const judged = { list, verdict: withStopped(withCopies, status?.stopped, config.name) };
+  const withRestore = withKilledRestore(withCopies, status, config.name);
+  const judged = { list, verdict: withStopped(withRestore, status?.stopped, config.name) };
   if (!isCronStopped) return judged;
   const { withStoppedCron } = await import('./stoppedCron');
   const definition = await services.system(config.system);
   return withStoppedCron(judged, config, definition, services.clock.now());
+}
+
+/** A killed restore could not mark its backups as needed, so only its record shows that it is unfinished. */
+function withKilledRestore(
+  verdict: JudgedBackups['verdict'],
+  status: ClusterStatus | undefined,
+  cluster: string,
+): JudgedBackups['verdict'] {
+  const recorded = status?.unfinished?.filter(({ record }) => record !== undefined) ?? [];
+  const isKnown = verdict.reasons.some(({ code }) => code === 'unfinishedRestore');
+  if (isKnown || recorded.length === 0) return verdict;
+  const reason = {
+    code: 'unfinishedRestore',
+    label: 'restore not finished',
+    text: `A restore is unfinished. ${unfinishedText(recorded)}`,
+    ...fixedBy(resumeAdvice(cluster), 'cleanUp'),
+  } as const;
+  const state = verdict.state === 'restorable' ? 'atRisk' : verdict.state;
+  return { ...verdict, state, reasons: [reason, ...verdict.reasons] };
 }
 
 /** Whether one of these clusters has a schedule, and cron should run it but is stopped. */
