@@ -1,4 +1,3 @@
-import { needsWayOut } from '../model/needsWayOut';
 import { backupsNeededBy, isUnfinished } from '../model/recordedRestore';
 import type { UnfinishedRestore } from '../model/restoreRecord';
 import type { Adapter, RunContext, BackupFolderLock, ClusterDependencies } from '../ports';
@@ -24,7 +23,7 @@ export async function listUnfinished(
 ): Promise<UnfinishedRestore[]> {
   const marked = await listMarked(cluster, context);
   const records = await readRecords(cluster);
-  return [...(await unfinishedInFolder(cluster, records, needsWayOut(marked), context)), ...marked];
+  return [...(await unfinishedInFolder(cluster, records, marked, context)), ...marked];
 }
 
 /** Lists what the interrupted runs of this machine have left. */

@@ -34,6 +34,8 @@ export interface RestoreCheck {
   found: number | undefined;
   /** It differs only because programs have written since the restore, so it has no `found`. */
   isWrittenSince?: true;
+  /** This version of the cluster does not list such objects completely, so no restore could have a `found`. */
+  isUnlisted?: true;
 }
 
 /**

@@ -3,7 +3,6 @@ import { restoreRecords } from '../../backupFolder/restoreRecords';
 import { STALE_MS } from '../../host/locks/heartbeat';
 import { messageOf, throwIfCancelled } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model/model';
-import { needsWayOut } from '../../core/model/needsWayOut';
 import { listMarked } from '../../core/operations/replace/resumeRestores';
 import { unfinishedInFolder } from '../../core/operations/restore/unfinishedRecords';
 import type { RunContext } from '../../core/ports';
@@ -55,7 +54,7 @@ export function createStatusOperation(environment: AdapterEnvironment) {
           return [];
         });
       const asking = { adapter, definition };
-      const recorded = await unfinishedInFolder(asking, records, needsWayOut(marked), c);
+      const recorded = await unfinishedInFolder(asking, records, marked, c);
       const unfinished = [...recorded, ...marked];
       return { ...status, warnings, ...(unfinished.length > 0 && { unfinished }) };
     });

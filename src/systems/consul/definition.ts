@@ -147,6 +147,8 @@ export const consul: SystemDefinition = {
     ACLToken: 'ACL tokens',
     ACLPolicy: 'ACL policies',
     ACLRole: 'ACL roles',
+    ACLAuthMethod: 'Login methods',
+    ACLBindingRule: 'Binding rules',
     PreparedQuery: 'Prepared queries',
     ConfigEntry: 'Config entries',
     Intention: 'Intentions',

@@ -131,7 +131,7 @@ export async function countClusterObjects(
   const isComplete = completeListTest(view, version);
   const counts: Counts = {};
   // Enterprise lists cover one namespace, but its snapshots contain all namespaces.
-  const isEnterprise = /[+-]ent\b/.test(version ?? '');
+  const isEnterprise = isEnterpriseVersion(version);
   const lists = isEnterprise ? LISTS.filter(({ name }) => name === 'Node') : LISTS;
   for (const { name, path, ...more } of lists) {
     if ('whole' in more && !view.aclEnabled) continue;
@@ -151,6 +151,15 @@ export async function countClusterObjects(
     if (entries !== undefined && isComplete(entries)) counts['ConfigEntry'] = entries;
   }
   return counts;
+}
+
+const isEnterpriseVersion = (version = '') => /[+-]ent\b/.test(version);
+
+/** Whether `countClusterObjects` counts all types on this version, for any token that may read them. */
+export function listsAllTypes(version: string | undefined): boolean {
+  const isKnown =
+    isVersionAtLeast(version, 1, 12) && !isVersionAtLeast(version, ...KINDS_KNOWN_BEFORE);
+  return isKnown && !isEnterpriseVersion(version);
 }
 
 /** @param index the last index of the leader's log, if known */

@@ -122,7 +122,7 @@ describe('Consul: login methods, which old versions leave out of their snapshots
       ['acl/method/newer'],
     );
     assert.doesNotMatch(
-      await expectExit(cli, 0, ...restore, '--yes'),
+      await expectExit(cli, 4, ...restore, '--yes'),
       /acl\/method\/m\d|are missing/,
     );
     await assertLoginsWork(consul);

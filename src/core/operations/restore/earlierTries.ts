@@ -43,7 +43,7 @@ export async function findEarlierTries(
 /** Whether the plan has dealt with each object of the earlier restore. */
 function covers(
   { changes }: AnyRestorePlan,
-  { objects: count, hasMarkedData }: ListedRestore,
+  { objects: count, hasMarkedData, state }: ListedRestore,
   details: RestoreDetails | undefined,
 ): boolean {
   if (changes === undefined) return true;
@@ -54,7 +54,7 @@ function covers(
   // The marks in the cluster say what is left of the data.
   const dealtWith = new Set([
     ...restored.map(({ id }) => id),
-    ...(hasMarkedData ? details.dataChanges : []),
+    ...(hasMarkedData === true || state === 'inCluster' ? details.dataChanges : []),
   ]);
   return details.objects.every((id) => dealtWith.has(id));
 }

@@ -92,7 +92,11 @@ export class RecordedRun {
     const own = new Set(this.#details.objects);
     const results = error.changes?.filter(({ id }) => own.has(id)) ?? [];
     const hasWritten = results.some(({ result, isUnknown }) => result === 'done' || isUnknown);
-    const hasRest = results.some(({ result }) => result === 'failed' || result === 'notReached');
+    // Data whose marks are gone needs no decision: it is complete, untouched, or was kept because it has files.
+    const settled = new Set(this.#record.hasMarkedData ? this.#details.dataChanges : []);
+    const hasRest = results.some(
+      ({ id, result }) => (result === 'failed' || result === 'notReached') && !settled.has(id),
+    );
     return hasWritten && hasRest ? 'unfinished' : 'ended';
   }
 

@@ -65,9 +65,8 @@ export function shortfallsOf(
   const differing = changes.filter(({ difference }) => difference !== undefined);
   const { counts, notUnderstood } = plan.content;
   const uncounted = checks
-    .filter(
-      ({ name, found, isWrittenSince }) => name in counts && found === undefined && !isWrittenSince,
-    )
+    .filter(({ name, found }) => name in counts && found === undefined)
+    .filter(({ isWrittenSince, isUnlisted }) => !isWrittenSince && !isUnlisted)
     .map(({ name }) => titles[name] ?? name);
   const isUnread = plan.changes === undefined && notUnderstood !== undefined;
   return applicableEntries<Shortfall>([

@@ -1,5 +1,6 @@
 // The records of restores that have stopped halfway, until the user finishes, goes back or keeps the state.
 import { unlessCancelled } from '../../errors';
+import { needsWayOut } from '../../model/needsWayOut';
 import {
   backupsNeededBy,
   isUnfinished,
@@ -31,12 +32,12 @@ export function isOpen(record: ListedRestore): boolean {
 /**
  * Returns the unfinished restores as callers show them. Changes nothing.
  *
- * @param hasMarks the cluster has half-restored data, whose marks have the ways out
+ * @param marked those that the cluster itself reports. Their marks have the ways out
  */
 export async function unfinishedInFolder(
   cluster: Asked,
   records: readonly ListedRestore[],
-  hasMarks: boolean,
+  marked: readonly UnfinishedRestore[],
   context: RunContext,
 ): Promise<UnfinishedRestore[]> {
   const unfinished = records.filter(isUnfinished);
@@ -46,7 +47,10 @@ export async function unfinishedInFolder(
     const isWayBack = records.some(
       (other) => isOpen(other) && other.safetyBackup === record.backup,
     );
-    if (isWayBack || (hasMarks && record.hasMarkedData)) continue;
+    const hasMarks = record.hasMarkedData
+      ? needsWayOut(marked)
+      : marked.some(({ finish }) => finish.some(({ backup }) => backup === record.backup));
+    if (isWayBack || hasMarks) continue;
     const onPlatform = await askPlatform(cluster, record, context);
     if (onPlatform !== 'done') shown.push(toUnfinished(record, onPlatform === 'running'));
   }
@@ -107,11 +111,11 @@ async function presentState(
   record: ListedRestore,
   context: RunContext,
 ): Promise<RecordedRestore['state']> {
-  const { state, hasMarkedData } = record;
+  const { state } = record;
   if (state === 'saving') return 'ended';
   if (state !== 'writing' && state !== 'unfinished') return state;
   if ((await askPlatform(cluster, record, context)) === 'done') return 'ended';
-  const needed = hasMarkedData ? await neededByMarks(cluster, context) : [];
+  const needed = await neededByMarks(cluster, context);
   return needed.includes(record.backup) ? 'inCluster' : 'unfinished';
 }
 

@@ -3,7 +3,13 @@ import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/por
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { consulErrors } from '../errors';
 import type { ConsulClient } from '../api/client';
-import { assertTokenValid, countClusterObjects, type Counts, readTokenAccess } from '../inventory';
+import {
+  assertTokenValid,
+  countClusterObjects,
+  type Counts,
+  listsAllTypes,
+  readTokenAccess,
+} from '../inventory';
 import { checkMeshCa, checkWrite, TRANSIENT } from './checkWorking';
 import type { KeyValueDigests } from './keyValueDigests';
 import { type ConsulStatus, readStatus } from '../status';
@@ -56,7 +62,11 @@ export async function compareRestored(
   context.progress({ phase: 'Counting the contents of the cluster' });
   for (let waited = 0; ; waited += POLL_INTERVAL_MS) {
     const counts = await countClusterObjects(client, status, context.signal);
-    const checks = compareCounts(content, counts);
+    const checks = compareCounts(content, counts).map((check): RestoreCheck =>
+      check.name in counts || listsAllTypes(status.version)
+        ? check
+        : { ...check, isUnlisted: true },
+    );
     // Compare values only if all keys are visible and their number matches.
     const keys = checks.find(({ name }) => name === 'KVS');
     if (keys?.found !== undefined && checkPasses(keys)) {
