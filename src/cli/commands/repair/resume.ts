@@ -11,6 +11,7 @@ import type { Cli, WithCli } from '../../cli';
 import { requireCluster } from '../../configuration';
 import { copyNewBackups } from '../../copyNewBackups';
 import { withDecryptionOptions } from '../../lookup/source';
+import { type KeyOptions, withKeyOptions, withKeys } from '../../options/keys';
 import { collectPairs, collectValues, parsePatchFile } from '../../options/restoreChoices';
 import { withSecretValueOptions } from '../../options/secretValues';
 import { resolveClusterSecrets } from '../../secrets';
@@ -18,7 +19,7 @@ import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
 import { WayOutRestores, type WayOutOptions } from './wayOut';
 import { actionCommand } from '../../terminal/programCall';
 
-export interface ResumeOptions extends WayOutOptions {
+export interface ResumeOptions extends WayOutOptions, KeyOptions {
   finish?: boolean;
   goBack?: boolean;
   keep?: boolean;
@@ -67,7 +68,7 @@ export function withResumeOptions(command: Command): Command {
     )
     .option('--accept <code>', 'continue despite this blocker; repeatable', collectValues)
     .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs);
-  return withDecryptionOptions(withSecretValueOptions(command));
+  return withDecryptionOptions(withSecretValueOptions(withKeyOptions(command)));
 }
 
 /** Cleans up after an interrupted run, and takes the chosen way out of an unfinished restore. */
@@ -81,7 +82,7 @@ export async function resume(cli: Cli, name: string, options: ResumeOptions): Pr
   const cluster = await resolveClusterSecrets(cli, config);
   const operations = await cli.operations();
   const document: ResumeDocument = { cluster: name, done: [] };
-  const restores = new WayOutRestores(cli, cluster, options);
+  const restores = new WayOutRestores(await withKeys(cli, options), cluster, options);
   try {
     const { found, left } = await endUnfinishedRestore(
       {

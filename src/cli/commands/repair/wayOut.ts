@@ -6,6 +6,7 @@ import { withEarlierSecrets } from '../../../runtime/secrets/earlierSecrets';
 import { STDIN } from '../../../runtime/storage/stdinSource';
 import { coreErrors, throwIfCancelled, toErrorInfo, unlessCancelled } from '../../../core/errors';
 import type { WayOut } from '../../../core/model/restoreRecord';
+import { rememberKeys } from '../../../core/operations/restore/rememberKeys';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { recordedWay } from '../../../flows/restore/endUnfinishedRestore';
 import type { Cli } from '../../cli';
@@ -71,7 +72,12 @@ export class WayOutRestores {
       step: { report },
     };
     try {
-      const result = await runRestore(cli, request, options, choices);
+      const result = await runRestore(
+        choices.only ? askingOnce(cli) : cli,
+        request,
+        options,
+        choices,
+      );
       if (source) this.#remember(result);
     } catch (error) {
       if (source) this.#remember(toErrorInfo(error));
@@ -100,6 +106,11 @@ export class WayOutRestores {
   #remember({ safetyBackup }: { safetyBackup?: string | undefined } = {}): void {
     if (safetyBackup !== undefined) this.safetyBackups.push(safetyBackup);
   }
+}
+
+function askingOnce(cli: Cli): Cli {
+  const { askKey } = cli.context;
+  return askKey ? { ...cli, context: { ...cli.context, askKey: rememberKeys(askKey) } } : cli;
 }
 
 function noPatchesError(): Error {
