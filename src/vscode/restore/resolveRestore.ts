@@ -1,18 +1,14 @@
-import {
-  backupSourceOf,
-  type ClusterEntry,
-  unfinishedRestoresOf,
-} from '../../runtime/cluster/clusterEntry';
+import { type ClusterEntry, unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
 import type { Way } from '../../runtime/messages/planMessages';
-import { isRemote, splitAddress } from '../../core/copies/copyAddress';
+import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import { unfinishedText } from '../../core/operations/replace/unfinishedText';
 import type { UnfinishedRestore, WayOut } from '../../core/model/restoreRecord';
 import type { UnfinishedEnd } from '../../core/operations/interruptedRuns';
 import { needsWayOut } from '../../core/model/needsWayOut';
-import { endUnfinishedRestore } from '../../flows/restore/endUnfinishedRestore';
+import { endUnfinishedRestore, recordedWay } from '../../flows/restore/endUnfinishedRestore';
+import { staysLine } from '../../sheets/restoreOutcome';
 import { keepRisk, keptThings, wayButtons } from '../../sheets/unfinished';
-import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import { dismiss } from '../ui/dismissal';
 import { showDetailsPage } from '../ui/messages/detailsPage';
@@ -22,7 +18,7 @@ import { offerWaysOut, unfinishedMessage } from '../ui/messages/unfinishedMessag
 import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
 import { logFailure } from './planRun';
-import type { ChosenSource } from './chosenSource';
+import { recordedSource, unlockRecord } from './restoreRecords';
 import { restoreFrom } from './restoreFrom';
 import { runOperation } from '../commands/runOperation';
 
@@ -54,9 +50,7 @@ export async function resolveRestore(
     done.push(...(await runOperation(services, entry, `Clean up ${name}`, 'resume', params)));
   };
   const restore = async (step: WayOut) => {
-    const source = await findSource(services, entry, step);
-    const options = { dryRun: false, choices: step.choices, way };
-    if (!(await restoreFrom(services, entry, source, options))) dismiss();
+    if (!(await takeStep(services, { entry, cluster, way }, step))) dismiss();
   };
   try {
     const { found, left } = await endUnfinishedRestore(
@@ -71,7 +65,7 @@ export async function resolveRestore(
       offerWaysOut(ui, entry, left, { more: [...done, unfinishedText(left)].join(' ') });
     else if (way === 'keep' || !needsWayOut(found)) {
       const text =
-        way === 'keep'
+        way === 'keep' && !found.some(({ record }) => record)
           ? `Nothing in "${name}" is kept stopped any more.`
           : `"${name}" has no unfinished restore.`;
       void ui.info(done.length === 0 ? text : { text, more: done.join(' ') });
@@ -104,28 +98,34 @@ async function confirmKeeping(
   const mayBeRunning = all.some((restore) => restore.mayBeRunning);
   const risks = [keepRisk(all), mayBeRunning && 'The restore may still be running.'];
   const dialog = fitDialog(`Keep ${keptThings(all)} of "${name}"?`, risks, [unfinishedText(all)]);
-  await ui.confirm({ ...dialog, accept: 'Keep Files' });
+  await ui.confirm({
+    ...dialog,
+    accept: all.every(({ record }) => record) ? 'Keep State' : 'Keep Files',
+  });
 }
 
-async function findSource(
+/** Shows the plan of one step of a way out. Returns true if it is over or had nothing to do. */
+async function takeStep(
   services: Services,
-  entry: ClusterEntry,
-  { backup: id, path }: WayOut,
-): Promise<ChosenSource> {
-  const listed = services.store.findBackup(entry, id);
-  const configured = await configuredDecryption(services, listed?.entry ?? entry);
-  if (
-    path !== undefined &&
-    (await services.machines.of(entry).call('modifiedTime', { path })) !== undefined
-  )
-    return { ref: { kind: 'file', path }, name: path, configured };
-  if (listed !== undefined)
-    return { ref: backupSourceOf(listed.entry, id), name: listed.backup.files[0].path, configured };
-  const copy = path !== undefined && isRemote(path) ? splitAddress(path) : undefined;
-  if (copy !== undefined)
-    return { ref: { kind: 'backup', backupFolder: copy.address, id }, name: copy.file, configured };
-  throw coreErrors.unknownBackup({
-    message: `The unfinished restore needs a backup that is not available here. It is ${path ?? id}.`,
-    next: 'Continue on the machine that began the restore, or restore the half-restored data from any backup and replace what exists.',
-  });
+  { entry, cluster, way }: { entry: ClusterEntry; cluster: ResolvedCluster; way: Way | undefined },
+  step: WayOut,
+): Promise<boolean> {
+  const { recordId: id } = step;
+  const { opened, decryption = {} } =
+    id === undefined ? {} : await unlockRecord(services, entry, { cluster, id });
+  const selected = id === undefined ? step : recordedWay(step, opened);
+  if (selected === undefined) {
+    throw coreErrors.unknownBackup({
+      message: `The record of the restore with ${step.backup} can't be read.`,
+      next: 'Restore that backup, and select the objects in its plan.',
+    });
+  }
+  const reverts = 'by' in selected ? { stays: staysLine(selected.stays) } : undefined;
+  if ('by' in selected && selected.by === 'undo') {
+    const { undoAsWayBack } = await import('./undoChanges');
+    return undoAsWayBack(services, entry, selected, decryption);
+  }
+  const source = await recordedSource(services, entry, step, decryption);
+  const choices = selected.choices ?? {};
+  return restoreFrom(services, entry, source, { dryRun: false, choices, reverts, way });
 }

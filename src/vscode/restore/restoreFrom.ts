@@ -277,9 +277,8 @@ export async function showRevertPlan(
   const { safetyBackup: id } = revert;
   const reverts = { stays: staysLine(revert.stays) };
   if (revert.by === 'undo') {
-    const { showUndoPlan } = await import('./undoChanges');
-    const changes = { entry, from: id, to: undefined, choices: { only: revert.paths } };
-    await showUndoPlan(services, { ...changes, paths: revert.paths, reverts }, knownSecrets);
+    const { showUndoPlan, undoOfRestore } = await import('./undoChanges');
+    await showUndoPlan(services, { entry, ...undoOfRestore(revert) }, knownSecrets);
     return;
   }
   const source: ChosenSource = isHostedPlan(plan)

@@ -46,8 +46,8 @@ export function undoReplanner(
   };
 }
 
-/** Waits for the user to start the plan of a page, and shows the result there. */
-export async function runUndo(services: Services, shown: ShownUndo): Promise<void> {
+/** Waits for the user to start the plan of a page, and shows the result there. Returns true if all is undone. */
+export async function runUndo(services: Services, shown: ShownUndo): Promise<boolean> {
   const { entry, target, page, abort } = shown;
   const operations = {
     undo(plan: UndoPlan) {
@@ -63,15 +63,17 @@ export async function runUndo(services: Services, shown: ShownUndo): Promise<voi
     showResult: (plan, result) => showResult(services, shown, plan, result),
   };
   const end = await repeatIfCancelled(page, () => confirmAndUndo(operations, dialog));
-  if (end === undefined) return;
+  if (end === undefined) return false;
   if ('error' in end) showFailure(services, shown, end.plan, toErrorInfo(end.error));
   services.missing.forget(entry);
   void services.store.refreshHealth(entry);
+  return 'result' in end && end.result.error === undefined;
 }
 
 function showResult(services: Services, shown: ShownUndo, plan: UndoPlan, result: UndoResult) {
   const { error, safetyBackup, dataBackup } = result;
-  const revert = revertOfUndo(result);
+  // The safety backup of a way out has a mix of two states.
+  const revert = shown.page.shown.way === undefined ? revertOfUndo(result) : undefined;
   const outcome: PlanOutcome = error ? failureOutcome(error) : { kind: 'done' };
   const changes = changeResultsOf(result);
   shown.page.setOutcome({ ...outcome, changes, safetyBackup, dataBackup, revert });

@@ -10,6 +10,8 @@ import { applicableEntries } from '../../core/model/sheet';
 import { commands } from '../../ids';
 import type { UndoTarget } from '../../runtime/calls/undoOperations';
 import type { ShownPlan } from '../../runtime/messages/planMessages';
+import { staysLine } from '../../sheets/restoreOutcome';
+import { hasNothingToDo } from '../../sheets/unfinished';
 import { type BackupChanges, undoableChanges } from '../documents/comparisonTabs';
 import type { PlanSession } from './planSession';
 import { closeUnusedPlan, showRestorePlan } from './restorePlanPanel';
@@ -33,16 +35,43 @@ const canUndo = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.undo, {
   next: { button: 'Restore…', command: commands.restoreBackup },
 });
 
-interface UndoRequest extends Omit<BackupChanges, 'path'>, Pick<ShownPlan, 'reverts'> {
+interface UndoRequest extends Omit<BackupChanges, 'path'>, Pick<ShownPlan, 'reverts' | 'way'> {
   /** Set if exactly these objects are meant, and none below them. */
   paths?: readonly string[];
   /** The page to use, after a reload. */
   key?: string;
+  /** Called when the undo is over, or its page is closed before that. */
+  onEnd?: (isComplete: boolean) => void;
 }
 
+type UndoRevert = Extract<Revert, { by: 'undo' }>;
+
 /** Returns the undo that reverts another one. */
-export function undoOfRevert({ safetyBackup, to, paths, except }: Extract<Revert, { by: 'undo' }>) {
+export function undoOfRevert({ safetyBackup, to, paths, except }: UndoRevert) {
   return { from: safetyBackup, to, choices: { only: paths, except } };
+}
+
+/** Returns the undo of exactly the objects that a restore has written. */
+export function undoOfRestore({ safetyBackup, paths, stays }: UndoRevert) {
+  const choices = { only: paths, isExact: true };
+  return { from: safetyBackup, to: undefined, choices, reverts: { stays: staysLine(stays) } };
+}
+
+/** Goes back from an unfinished restore. Returns true if all is undone, or there was nothing to undo. */
+export function undoAsWayBack(
+  services: Services,
+  entry: ClusterEntry,
+  revert: UndoRevert,
+  known: DecryptionSecrets,
+): Promise<boolean> {
+  return new Promise((onEnd, reject) => {
+    const request = { entry, ...undoOfRestore(revert), way: 'back' as const, onEnd };
+    showUndoPlan(services, request, known).then((page) => {
+      if (!hasNothingToDo(page.shown.plan)) return;
+      onEnd(true);
+      closeUnusedPlan(page);
+    }, reject);
+  });
 }
 
 /**
@@ -112,7 +141,7 @@ export async function showUndoPlan(
 
 function openUndoPage(
   services: Services,
-  { entry, from, to, reverts, key: pageKey }: UndoRequest,
+  { entry, from, to, reverts, way, key: pageKey, onEnd }: UndoRequest,
   target: UndoTarget,
   plan: UndoPlan,
 ): PlanSession<UndoPlan> {
@@ -141,7 +170,7 @@ function openUndoPage(
   const planAgain = async () => {
     // The conflicts may have other values by now, so the user decides about them again.
     const choices = choicesByPath(page.shown.plan, { ...page.shown.choices, conflicts: {} });
-    await planOther({ from, to, choices, reverts });
+    await planOther({ from, to, choices, reverts, way });
     closeUnusedPlan(page);
   };
   const abort = new AbortController();
@@ -152,6 +181,7 @@ function openUndoPage(
     key: pageKey,
     dryRun: false,
     reverts,
+    way,
     backupName: sides.name,
     baseName: base && backupName(base),
     safetyBackup: isSafetyBackupEnabled(),
@@ -167,6 +197,9 @@ function openUndoPage(
       );
     },
   });
-  inBackground(() => runUndo(services, { entry, target, page, planRevert, abort }));
+  inBackground(async () => {
+    const isComplete = await runUndo(services, { entry, target, page, planRevert, abort });
+    onEnd?.(isComplete);
+  });
   return page;
 }
