@@ -8,7 +8,7 @@ export const recordedRestoreSchema = z.object({
   id: z.string().regex(/^[0-9A-Z]{26}$/),
   started: z.iso.datetime(),
   /**
-   * - `saving`: the safety backup is being made, and nothing is changed yet.
+   * - `saving`: the safety backup is being made, and nothing is changed yet. A restore that is killed then keeps this state.
    * - `writing`: the cluster may have been changed.
    * - `unfinished`: it has stopped halfway.
    * - `inCluster`: the same, but the cluster has marked data as half restored. Those marks have the ways out.

@@ -112,7 +112,6 @@ async function presentState(
   context: RunContext,
 ): Promise<RecordedRestore['state']> {
   const { state } = record;
-  if (state === 'saving') return 'ended';
   if (state !== 'writing' && state !== 'unfinished') return state;
   if ((await askPlatform(cluster, record, context)) === 'done') return 'ended';
   const needed = await neededByMarks(cluster, context);
