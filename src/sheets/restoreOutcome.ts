@@ -67,6 +67,11 @@ export function shortfallTitle(cluster: string, shortfalls: readonly Shortfall[]
     : `${cluster} was not restored completely`;
 }
 
+/** Returns the shortfalls that `exceptionText` does not name. The others were in the plan that the user has confirmed. */
+export function unplannedShortfalls(shortfalls: readonly Shortfall[] = []): Shortfall[] {
+  return shortfalls.filter(({ cause }) => cause !== 'conflict' && cause !== 'blocked');
+}
+
 /** A notification has room for one short sentence. */
 const MAX_NOTIFIED_CHARACTERS = 40;
 const MAX_NAMED_PROBLEMS = 3;
@@ -99,12 +104,15 @@ export function restoredMessage(
   plan: AnyPlan,
   backup: string,
   canRevert: boolean,
-  results?: readonly ChangeResult[],
+  { changes: results, shortfalls }: Pick<RestoreResult, 'changes' | 'shortfalls'> = {},
   only: readonly ItemSelector[] = [],
   on = THIS_MACHINE,
 ) {
   const problem = problemNotice(plan, results);
   if (problem) return { text: `${problem.title}.`, isPartial: true };
+  const cluster = withServer(`"${plan.cluster}"`, on);
+  if (shortfalls !== undefined && unplannedShortfalls(shortfalls).length > 0)
+    return { text: `${shortfallTitle(cluster, shortfalls)} from ${backup}.`, isPartial: true };
   const { create, update, conflict, cannot } = countActions(plan.changes ?? []);
   const isSelection = only.length > 0 || plan.changes?.some(({ chosen }) => !chosen) === true;
   const part =
@@ -117,7 +125,7 @@ export function restoredMessage(
     .every(({ action, destructive }) => action === 'create' && !destructive);
   const final = canRevert || hasOnlyCreated ? '' : "; this can't be reverted";
   return {
-    text: `Restored ${part}${withServer(`"${plan.cluster}"`, on)} from ${backup}${rest}${final}.`,
+    text: `Restored ${part}${cluster} from ${backup}${rest}${final}.`,
     isPartial: rest !== '',
   };
 }

@@ -131,8 +131,8 @@ describe('A person with a project on Upsun @repeatable', function () {
     await page.getByRole('heading', { name: 'The restore failed' }).waitFor();
     await page.getByRole('main').getByText(log).first().waitFor();
     await workbench.hideNotifications();
-    await (await workbench.row('Activity', /^Failed: Restore shop/)).click();
     const editor = workbench.page.locator('.editor-instance .view-lines:visible');
+    await workbench.contextMenu('Activity', /^Failed: Restore shop/, 'Show Log', editor);
     await editor.getByText('The volume').first().waitFor();
     site.upsun.faults.clear();
   });

@@ -1,6 +1,7 @@
 import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model/model';
 import type { Replaced } from '../../core/operations/restore/replaced';
 import type { Revert } from '../../core/operations/restore/revert';
+import type { Shortfall } from '../../core/operations/restore/shortfalls';
 import type { AnyPlan, PlanLine } from '../../core/model/plan';
 import type { DatabaseChange } from '../../core/ports';
 import type { UnfinishedRestore } from '../../core/model/restoreRecord';
@@ -12,6 +13,8 @@ export type Way = 'finish' | 'back' | 'keep';
 export interface PlanOutcome {
   /** `asked`: the editor is asking for confirmation. */
   kind: 'asked' | 'running' | 'done' | 'failed' | 'cancelled';
+  /** With `failed`: its process has ended without a result. */
+  isInterrupted?: true;
   /** What the check afterwards found, or the error with its next step and code. */
   message?: string;
   next?: string;
@@ -26,6 +29,7 @@ export interface PlanOutcome {
   /** What is half restored or stopped. Its ways out take the place of `revert`. */
   unfinished?: UnfinishedRestore[];
   /** As in `RestoreResult`. */
+  shortfalls?: Shortfall[] | undefined;
   replaced?: Replaced | undefined;
   reported?: [name: string, value: string][] | undefined;
   databases?: DatabaseChange[] | undefined;
@@ -79,6 +83,8 @@ export interface ShownPlan<Plan = AnyPlan> extends PlanInputs {
   error?: { message: string; next: string; code: string } | undefined;
   /** Absent until the user decides. */
   outcome?: PlanOutcome | undefined;
+  /** The ID of the restore's activity and record, from its start until the page shows a plan again. */
+  restoreId?: string | undefined;
 }
 
 /** From the page to the editor. */

@@ -1,9 +1,11 @@
+import { dirname } from 'node:path';
 import * as vscode from 'vscode';
+import { samePath } from '../../core/util/paths';
 import { dismiss } from '../ui/dismissal';
 import { ACTIVITY_LOG_SCHEME } from './activityLogDocuments';
 import type { Services } from '../services';
 import { ageText } from '../../text/figures';
-import { activityTitle, type MachineActivity } from './activityRows';
+import { activityTitle, isRestore, type MachineActivity } from './activityRows';
 import type { ActivityNode } from './activityTree';
 
 /** Cancels an activity of any window, command or agent. */
@@ -19,6 +21,7 @@ export async function showActivityLog(
 ): Promise<void> {
   const activity = node?.activity ?? (await pickAnyActivity(services))?.activity;
   if (activity === undefined) return;
+  if (node?.isClicked && isRestore(activity) && (await showRestore(services, activity))) return;
   const uri = vscode.Uri.from({
     scheme: ACTIVITY_LOG_SCHEME,
     path: `/${activityTitle(activity)}.log`,
@@ -27,6 +30,20 @@ export async function showActivityLog(
   });
   const document = await vscode.workspace.openTextDocument(uri);
   await vscode.window.showTextDocument(document, { preview: true });
+}
+
+/** Returns false if the restore has no page. */
+async function showRestore(services: Services, activity: MachineActivity): Promise<boolean> {
+  const { id, cluster, from, server } = activity;
+  // Another folder may have a cluster of that name, whose backup folder has no record of this restore.
+  const isOwn = (file: string) =>
+    server !== undefined || from === undefined || samePath(dirname(file), from);
+  const entry = services.store
+    .entriesOn(activity)
+    .find(({ config }) => config.name === cluster && isOwn(config.file));
+  if (entry === undefined) return false;
+  const { showRecordedRestore } = await import('../restore/showRecordedRestore');
+  return showRecordedRestore(services, entry, { restoreId: id });
 }
 
 async function pickRunningActivity(services: Services): Promise<ActivityNode> {

@@ -24,13 +24,21 @@ export function isRefill({ kind, subject }: MachineActivity): boolean {
   return kind === 'adopt' && subject === 'copies';
 }
 
+function isUndo({ kind, subject = '' }: MachineActivity): boolean {
+  return kind === 'restore' && /^undo from .+ to /.test(subject);
+}
+
+/** Whether it may have a record in the backup folder. */
+export function isRestore(activity: MachineActivity): boolean {
+  return activity.kind === 'restore' && !isUndo(activity);
+}
+
 /** "Back up prod". */
 export function activityTitle(activity: MachineActivity): string {
-  const { kind, cluster, subject = '' } = activity;
+  const { kind, cluster } = activity;
   // The log does not record whether the backups were lost or damaged.
   if (isRefill(activity)) return `Replace from copies in ${withServer(cluster, activity)}`;
-  const isUndo = kind === 'restore' && /^undo from .+ to /.test(subject);
-  return `${isUndo ? 'Undo changes in' : TITLES[kind]} ${withServer(cluster, activity)}`;
+  return `${isUndo(activity) ? 'Undo changes in' : TITLES[kind]} ${withServer(cluster, activity)}`;
 }
 
 /** A row of the Activity view, with the activities that are folded into it. Without `activity`, it only groups. */

@@ -20,6 +20,8 @@ export interface ActivityNode {
   activity: MachineActivity;
   /** Background work that belongs to the activity, and has succeeded. */
   folded?: readonly MachineActivity[];
+  /** Set for a click on its row. A restore then opens its page instead of its log. */
+  isClicked?: true;
 }
 
 /** The one row for all other background work that has succeeded. */
@@ -180,7 +182,11 @@ export class ActivityTree extends Observable<undefined> {
       id: `activity:${withServer(id, activity)}`,
       collapsibleState,
       contextValue: contextValue('activity', { running }),
-      command: { command: commands.showActivityLog, title: 'Show Log', arguments: [node] },
+      command: {
+        command: commands.showActivityLog,
+        title: 'Open',
+        arguments: [{ ...node, isClicked: true }],
+      },
     });
   }
 }

@@ -50,6 +50,8 @@ interface OperationOptions {
   initialMessage?: string | undefined;
   /** Answers the operation's requests for keys. By default, the user is asked each time. */
   askKey?: AskKey | undefined;
+  /** A ULID, if the caller needs it in advance. */
+  activityId?: string | undefined;
 }
 
 /**
@@ -68,13 +70,14 @@ export function runOperation<M extends LongMethod>(
     abort = new AbortController(),
     initialMessage,
     askKey = keyPrompt(services, title),
+    activityId,
   } = options;
   const run = ({ report }: ProgressHandle) => {
     if (initialMessage !== undefined) report(initialMessage);
     const meter = new ProgressMeter();
     let percent = 0;
     let phase = '';
-    return runTracked(services, on, method, params, abort, askKey, (update) => {
+    return runTracked(services, on, method, params, { abort, askKey, activityId }, (update) => {
       if (update.phase !== phase) percent = 0;
       phase = update.phase;
       const { done = 0, unit, total = unit === 'percent' ? 100 : 0 } = update;
@@ -113,7 +116,7 @@ export function runInBackground<M extends RecordedMethod>(
   method: M,
   params: Omit<Params<M>, keyof ActivityParams>,
 ): Promise<Result<M>> {
-  const run = () => runTracked(services, on, method, params, new AbortController());
+  const run = () => runTracked(services, on, method, params);
   return services.store.refreshAfter(on, withStatusBarProgress(withServer(title, on), run));
 }
 
@@ -122,11 +125,9 @@ async function runTracked<M extends LongMethod>(
   on: OnMachine,
   method: M,
   params: Omit<Params<M>, keyof ActivityParams>,
-  abort: AbortController,
-  askKey?: AskKey,
+  { abort = new AbortController(), askKey, activityId = ulid() }: OperationOptions = {},
   onProgress?: (update: ProgressUpdate) => void,
 ): Promise<Result<M>> {
-  const activityId = ulid();
   const ownership = activities.track(activityId, abort);
   try {
     return await machines.of(on).call(method, { ...params, activityId } as unknown as Params<M>, {

@@ -9,7 +9,6 @@ import type { AnySession, PlanSession } from './planSession';
 import { revealPlan } from './restorePlanPanel';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { editorAdvice } from '../ui/messages/errorMessage';
 import { runCommand } from '../commands/runCommand';
 import { restoreDialog } from './planDialog';
 
@@ -44,11 +43,6 @@ export async function confirmPlan({ ui }: Services, page: AnySession): Promise<v
   page.setOutcome({ kind: 'running' });
 }
 
-export function failureOutcome({ category, message, next, advice, code }: ErrorInfo): PlanOutcome {
-  const kind = category === 'cancelled' ? 'cancelled' : 'failed';
-  return { kind, message, next: editorAdvice({ next, advice }), code };
-}
-
 export function copySafetyBackup(services: Services, entry: ClusterEntry): void {
   void runCommand(services, commands.copyBackups, async () =>
     (await import('../copies/copyBackups')).copyNewBackup(services, entry),
@@ -74,17 +68,27 @@ export function incompleteText(plan: AnyPlan, { category }: ErrorInfo, on: OnMac
 
 /** Reports the result in a notification too, because the page may be hidden or closed by then. */
 export async function notifyOutcome<Plan extends AnyPlan>(
-  { ui, log }: Services,
-  { page, planRevert }: PlanPage<Plan>,
+  services: Services,
+  { entry, page, planRevert }: PlanPage<Plan>,
   level: 'info' | 'warn' | 'error',
   text: string,
   revert: PlanOutcome['revert'],
 ): Promise<void> {
+  const { ui, log } = services;
+  const { restoreId, way } = page.shown;
   const canRevert = typeof revert === 'object';
   const revertTitle = wordsOf(page.shown.plan).revert;
   // The first button is highlighted, and would look like the next step.
   const buttons = canRevert ? [SHOW_RESULT, revertTitle] : [SHOW_RESULT];
   const answer = await ui[level](text, ...buttons);
   if (answer === revertTitle && canRevert) planRevert(revert);
-  if (answer === SHOW_RESULT && !revealPlan(page)) log.show(true);
+  if (answer !== SHOW_RESULT || revealPlan(page)) return;
+  await runCommand(services, commands.restoreBackup, async () => {
+    const { showRecordedRestore } = await import('./showRecordedRestore');
+    if (
+      restoreId === undefined ||
+      !(await showRecordedRestore(services, entry, { restoreId, way }))
+    )
+      log.show(true);
+  });
 }

@@ -46,7 +46,7 @@ export class PlanSession<Plan extends AnyPlan = AnyPlan> {
   #planning: AbortController | undefined;
   /** Set while `waitForConfirmation` waits. */
   #resolveConfirmation: ((confirmed?: ConfirmedPlan<Plan>) => void) | undefined;
-  #hasEnded = false;
+  readonly #ending = new AbortController();
   /** The plan that was shown at the last `replan`. The cluster may have changed since, so a plan that follows it reads the cluster again. */
   #outdatedPlan: Plan | undefined;
 
@@ -114,12 +114,26 @@ export class PlanSession<Plan extends AnyPlan = AnyPlan> {
     this.#show({ outcome });
   }
 
+  /** From now on, the page belongs to this restore. */
+  setRestore(restoreId: string, outcome: PlanOutcome): void {
+    this.#show({ restoreId, outcome });
+  }
+
+  /** Aborted when the page is closed or shows another plan. */
+  get ended(): AbortSignal {
+    return this.#ending.signal;
+  }
+
   /** Stops planning and discards the secret values. */
   end(): void {
-    this.#hasEnded = true;
+    this.#ending.abort();
     this.#planning?.abort();
     this.#secretValues = {};
     this.#resolveConfirmation?.();
+  }
+
+  get #hasEnded(): boolean {
+    return this.ended.aborted;
   }
 
   /** Whether the user can change the choices. */
@@ -129,6 +143,7 @@ export class PlanSession<Plan extends AnyPlan = AnyPlan> {
 
   #show(change: Partial<ShownPlan<Plan>>): void {
     this.shown = { ...this.shown, ...change };
+    if (this.shown.outcome === undefined) delete this.shown.restoreId;
     if (!this.#hasEnded) this.options.onChange();
   }
 

@@ -1,6 +1,4 @@
-import * as vscode from 'vscode';
-import type { Revert } from '../../core/operations/restore/revert';
-import { isUndoPlan } from '../../core/model/plan';
+import { isUndoPlan, type UndoPlan } from '../../core/model/plan';
 import { commands } from '../../ids';
 import { entryTitle } from '../../runtime/cluster/clusterEntry';
 import { runCommand } from '../commands/runCommand';
@@ -8,24 +6,34 @@ import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { notify } from '../ui/messages/notify';
-import { restoreFrom, showRevertPlan } from './restoreFrom';
+import { restoreFrom } from './restoreFrom';
 import { showRestorePlan } from './restorePlanPanel';
+import { afterCancelText } from './runUndo';
 import { readSavedPlan, type SavedPlan } from './savedPlans';
+import { showRecordedRestore } from './showRecordedRestore';
 import { showUndoPlan, undoOfRevert } from './undoChanges';
 
-/** Shows a result as it was before a reload. A plan is made again, because the cluster may have changed. */
+/** Fills a plan's page after a reload. A plan that has not started is made again, because the cluster may have changed. */
 export async function reopenPlan(services: Services, entry: ClusterEntry, key = ''): Promise<void> {
   const saved = await readSavedPlan(services.context, key);
+  const gone = `The restore page of ${entryTitle(entry)} could not be opened again after the reload.`;
   if (saved === undefined) {
-    const gone = `The restore page of ${entryTitle(entry)} could not be opened again after the reload.`;
     notify(services.ui.info, gone, ['Restore…', commands.restoreBackup, { entry }]);
     return;
   }
-  const { outcome, way } = saved.shown;
-  if (['done', 'failed', 'cancelled'].includes(outcome?.kind ?? ''))
-    showResult(services, entry, saved, key);
-  // The steps of a way out depend on what is left, which the cluster's problem row finds out.
-  else if (way === undefined) await planAgain(services, entry, saved, key);
+  if ('restoreId' in saved) {
+    if (await showRecordedRestore(services, entry, saved, key)) return;
+    const activity = services.store.activitiesOf(entry).find(({ id }) => id === saved.restoreId);
+    const text = `The restore of ${entryTitle(entry)} has no recorded result, so see its log.`;
+    notify(services.ui.warn, text, ['Show Log', commands.showActivityLog, { activity }]);
+    return;
+  }
+  const { plan, outcome, way } = saved.shown;
+  if (outcome === undefined || outcome.kind === 'asked') {
+    // The steps of a way out depend on what is left, which the cluster's problem row finds out.
+    if (way === undefined) await planAgain(services, entry, saved, key);
+  } else if (isUndoPlan(plan)) showUndoResult(services, entry, plan, saved, key);
+  else notify(services.ui.info, gone);
 }
 
 async function planAgain(
@@ -34,7 +42,7 @@ async function planAgain(
   { origin, shown }: SavedPlan,
   key: string,
 ): Promise<void> {
-  const { plan, choices, reverts } = shown;
+  const { plan, choices, reverts, way } = shown;
   if ('source' in origin) {
     const source = { ...origin.source, configured: await configuredDecryption(services, entry) };
     // The user accepts each risk again.
@@ -44,6 +52,7 @@ async function planAgain(
       choices: kept,
       reverts,
       returnsWhenShown: true,
+      key,
     });
   } else if (isUndoPlan(plan)) {
     const kept = { ...plan.requested, overwrite: [], accept: [] };
@@ -53,19 +62,23 @@ async function planAgain(
       to: origin.to,
       choices: kept,
       reverts,
+      way,
       key,
     });
   }
 }
 
-function showResult(services: Services, entry: ClusterEntry, saved: SavedPlan, key: string): void {
-  const { plan, outcome, backupName, baseName, server, dryRun, reverts, way } = saved.shown;
+/** An undo has no record in the backup folder, so its page has saved its outcome. */
+function showUndoResult(
+  services: Services,
+  entry: ClusterEntry,
+  plan: UndoPlan,
+  saved: SavedPlan,
+  key: string,
+): void {
+  const { outcome, backupName, baseName, server, dryRun, reverts, way } = saved.shown;
   const inBackground = (run: () => Promise<unknown>) =>
-    void runCommand(services, commands.restoreBackup, run);
-  const revert = (how: Revert) =>
-    isUndoPlan(plan)
-      ? how.by === 'undo' && showUndoPlan(services, { entry, ...undoOfRevert(how) })
-      : showRevertPlan(services, entry, plan, how, {});
+    void runCommand(services, commands.undoChanges, run);
   const page = showRestorePlan(services, plan, {
     backupName,
     baseName,
@@ -79,9 +92,15 @@ function showResult(services: Services, entry: ClusterEntry, saved: SavedPlan, k
     // A result has no choices to change.
     replan: () => Promise.resolve(plan),
     planAgain: () => inBackground(() => planAgain(services, entry, saved, key)),
-    planRevert: (how) => inBackground(async () => revert(how)),
-    takeWayOut: (chosen) =>
-      void vscode.commands.executeCommand(commands.resolveRestore, { entry, way: chosen }),
+    planRevert: (revert) => {
+      if (revert.by === 'undo')
+        inBackground(() => showUndoPlan(services, { entry, ...undoOfRevert(revert) }));
+    },
   });
-  page.setOutcome(outcome);
+  const message = 'The window was reloaded while it ran. The Activity view shows if it has ended.';
+  page.setOutcome(
+    outcome?.kind === 'running'
+      ? { kind: 'failed', isInterrupted: true, message, next: afterCancelText(plan) }
+      : outcome,
+  );
 }

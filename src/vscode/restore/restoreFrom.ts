@@ -42,6 +42,8 @@ export interface PlanOptions {
   choices?: RestoreChoices;
   /** An earlier page, which is closed when the new plan is ready. */
   replaces?: PlanSession<AnyRestorePlan>;
+  /** The page to use, after a reload. */
+  key?: string | undefined;
   /** Set if the plan reverts a restore. */
   reverts?: ShownPlan['reverts'];
   /** Set if the plan is one step of a way out of an unfinished restore: finish it, or go back. */
@@ -171,7 +173,7 @@ async function restoreIntoOtherCluster(
   const { only, except } = choices;
   const hasSelection = only !== undefined || except !== undefined;
   const selection = hasSelection ? { choices: defined({ only, except }) } : {};
-  await restoreFrom(services, other, source, { ...options, ...selection });
+  await restoreFrom(services, other, source, { ...options, ...selection, key: undefined });
 }
 
 /** Opens the page of a plan, and says what each of its buttons does. */
@@ -180,12 +182,13 @@ function openPlanPage(
   entry: ClusterEntry,
   source: ChosenSource,
   { plan, target, askKey }: FirstPlan,
-  { dryRun, reverts, way }: PlanOptions,
+  { dryRun, reverts, way, key }: PlanOptions,
 ): ShownRestore {
   const { passphrase, privateKeys } = target.decryption;
   const isEncrypted =
     entry.config.encryption !== 'none' || passphrase !== undefined || privateKeys !== undefined;
-  const backupName = sourceName(services, entry, plan, source);
+  const backupId = source.ref.kind === 'backup' ? source.ref.id : undefined;
+  const backupName = sourceName(services, entry, plan, backupId, source.name);
 
   const planRevert = (revert: Revert) =>
     runInBackground(services, () =>
@@ -225,6 +228,7 @@ function openPlanPage(
   const page: PlanSession<AnyRestorePlan> = showRestorePlan(services, plan, {
     server: entry.server,
     cluster: entry.key,
+    key,
     origin: { source: { ref: source.ref, name: source.name }, isEncrypted },
     dryRun,
     reverts,
@@ -257,7 +261,12 @@ async function replanIfBackupFolderIsCreated(
   const isCreated = !isHostedPlan(plan) && (await offerBackupFolder(services, entry, plan));
   if (!isCreated) return;
   const { choices } = page.shown;
-  await restoreFrom(services, entry, source, { ...options, choices, replaces: page });
+  await restoreFrom(services, entry, source, {
+    ...options,
+    choices,
+    replaces: page,
+    key: undefined,
+  });
 }
 
 /**

@@ -7,7 +7,6 @@ import type { Revert } from '../../core/operations/restore/revert';
 import { askedValueOf } from '../../core/model/changeGuards';
 import { type AnyPlan, isHostedPlan, isUndoPlan } from '../../core/model/plan';
 import { planPageTitle } from '../../sheets/planWords';
-import { exceptionText } from '../../sheets/restoreOutcome';
 import { systemById } from '../../systems/registry';
 import type { Services } from '../services';
 import { unlessDismissed } from '../ui/dismissal';
@@ -15,16 +14,18 @@ import { editorLine } from '../ui/messages/editorLine';
 import { type AnySession, PlanSession, type Replan } from './planSession';
 import { pageTypes } from '../../ids';
 import { openPage } from '../ui/webviewPage';
-import { forgetPlan, type PlanOrigin, type PlanStorage, savePlan } from './savedPlans';
+import { forgetPlan, type PlanOrigin, type PlanStorage, savePlan, saveRestore } from './savedPlans';
 
 /** How a plan is shown, and what can be done with it. */
 export interface PlanPageOptions<Plan = AnyPlan> extends Pick<
   ShownPlan,
   'server' | 'baseName' | 'dryRun' | 'reverts' | 'way'
 > {
-  /** The key of the cluster, and what the plan was made from. Without them, the page is gone after a reload. */
+  /** The key of the cluster, and what the plan was made from. Without them, a plan is gone after a reload. */
   cluster?: string;
   origin?: PlanOrigin;
+  /** Set if the page shows a restore from its record. */
+  restore?: Pick<ShownPlan, 'restoreId' | 'outcome'>;
   /** The page to use, after a reload. */
   key?: string | undefined;
   /** The backup's short name. Default: that of its file. */
@@ -63,6 +64,8 @@ const pages = new Map<
     storage: PlanStorage;
   }
 >();
+/** By `clusterKey`: the key of the page that has the cluster's newest restore plan, or its result. */
+const newestPages = new Map<string, string>();
 let series = 0;
 
 const keys = new WeakMap<object, string>();
@@ -71,13 +74,16 @@ export function pageKey(session: AnySession): string {
   return keys.get(session) ?? '';
 }
 
-/**
- * A restore plan replaces the cluster's previous one. Each undo has a panel of its own, because only its result has the
- * paths that revert it.
- */
-function newPageKey({ server, plan }: ShownPlan): string {
-  const cluster = applicableEntries([server, plan.cluster]).join(':');
-  return isUndoPlan(plan) ? `${cluster}/${randomUUID()}` : cluster;
+function clusterKey({ server, plan }: ShownPlan): string {
+  return applicableEntries([server, plan.cluster]).join(':');
+}
+
+/** A restore plan replaces the cluster's previous plan, unless that has started. Each undo has a page of its own. */
+function newPageKey(shown: ShownPlan): string {
+  const key = newestPages.get(clusterKey(shown)) ?? '';
+  const previous = pages.get(key)?.session.shown;
+  const isReplaced = previous !== undefined && previous.outcome === undefined;
+  return isReplaced && !isUndoPlan(shown.plan) ? key : randomUUID();
 }
 
 /** Shows what a restore or an undo would do. The panel stays open, so that the plan can be read during the restore. */
@@ -112,30 +118,21 @@ export function showRestorePlan<Plan extends AnyPlan>(
       hasOtherTargets: options.chooseOtherTarget !== undefined,
       safetyBackup,
       series: ++series,
+      ...options.restore,
     },
     { replan, onChange: () => postPlan(key) },
   );
   const key = options.key ?? newPageKey(session.shown);
   keys.set(session, key);
+  if (!isUndoPlan(plan) && options.restore === undefined)
+    newestPages.set(clusterKey(session.shown), key);
   const title = planPageTitle(session.shown);
   pages.get(key)?.session.end();
   const panel = pages.get(key)?.panel ?? openPanel(context, key, title, options.cluster);
   pages.set(key, { ...options, panel, session, storage: context });
   postPlan(key);
   panel.reveal();
-  for (const other of pages.values()) if (isSettled(other.session.shown)) other.panel.dispose();
   return session;
-}
-
-/** A restore that left nothing to do. Its result gives way to the next plan, so that tabs don't pile up. */
-function isSettled({ plan, outcome }: ShownPlan): boolean {
-  if (isUndoPlan(plan) || outcome?.kind !== 'done') return false;
-  const needsAttention = outcome.changes?.some(({ warning, problem }) => warning ?? problem);
-  return (
-    !needsAttention &&
-    exceptionText(plan) === '' &&
-    !plan.items.some(({ afterwards }) => afterwards)
-  );
 }
 
 function openPanel(
@@ -170,8 +167,20 @@ export function revealPlan(session: AnySession): boolean {
   return true;
 }
 
+/** Returns false if no page shows that restore. */
+export function revealRestore(id: string): boolean {
+  const page = [...pages.values()].find(({ session }) => session.shown.restoreId === id);
+  page?.panel.reveal();
+  return page !== undefined;
+}
+
+/** @param key that of a page, or a `clusterKey` for the cluster's newest page */
+function findPage(key: string) {
+  return pages.get(newestPages.get(key) ?? key);
+}
+
 export function shownPlanOf(key: string): ShownPlan | undefined {
-  return pages.get(key)?.session.shown;
+  return findPage(key)?.session.shown;
 }
 
 /** A hidden page loses messages, and sends `ready` when it becomes visible again. */
@@ -180,7 +189,10 @@ function postPlan(key: string): void {
   if (page === undefined) return;
   const { shown } = page.session;
   page.panel.title = planPageTitle(shown);
-  if (page.origin !== undefined) void savePlan(page.storage, key, { origin: page.origin, shown });
+  const { restoreId, way } = shown;
+  const { storage, origin } = page;
+  if (restoreId !== undefined) void saveRestore(storage, key, { restoreId, way });
+  else if (origin !== undefined) void savePlan(storage, key, { origin, shown });
   const items = shown.plan.items.map(editorLine);
   // The listings can have megabytes, and the keys of temporary files.
   const plan = { ...shown.plan, items, listings: undefined };
@@ -188,7 +200,7 @@ function postPlan(key: string): void {
 }
 
 export function handlePlanRequest(key: string, request: PlanRequest): void {
-  const page = pages.get(key);
+  const page = findPage(key);
   if (page === undefined) return;
   const { session } = page;
   const { type } = request;
@@ -224,5 +236,5 @@ export function handlePlanRequest(key: string, request: PlanRequest): void {
     void unlessDismissed(asking).then((secretValue) => {
       if (secretValue !== undefined) session.setSecretValue(id, secretValue);
     });
-  } else if (type === 'ready' || !session.confirm(request.edit)) postPlan(key);
+  } else if (type === 'ready' || !session.confirm(request.edit)) postPlan(pageKey(session));
 }

@@ -1,22 +1,21 @@
+import { ulid } from 'ulid';
 import { type ClusterEntry, entryTitle } from '../../runtime/cluster/clusterEntry';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { SourceRef } from '../../runtime/storage/sourceRef';
 import { type ErrorInfo, messageOf, toErrorInfo } from '../../core/errors';
 import { unfinishedText } from '../../core/operations/replace/unfinishedText';
 import type { RestoreOptions, RestoreResult } from '../../core/operations/restore/preparedRestore';
-import { type Revert, revertOf } from '../../core/operations/restore/revert';
+import type { Revert } from '../../core/operations/restore/revert';
 import { type AnyRestorePlan, isHostedPlan } from '../../core/model/plan';
 import type { AskKey, DecryptionSecrets } from '../../core/ports';
 import { confirmAndRestore, type RestoreDialog } from '../../flows/restore/confirmAndRestore';
 import { mayContinueAfter } from '../../flows/restore/endUnfinishedRestore';
 import { commands } from '../../ids';
-import { noticeText } from '../../core/model/sheet';
-import { restoreChecksText } from '../../sheets/restore';
-import { withPlannedActions } from '../../sheets/restoreChanges';
-import { restoredMessage, seenLines, unknownNotices } from '../../sheets/restoreOutcome';
-import { waysAdvice } from '../../sheets/unfinished';
+import { restoredMessage } from '../../sheets/restoreOutcome';
 import { spanText } from '../../text/figures';
 import { copyTargets } from '../store/copyLocations';
+import { followRestore } from './followRestore';
+import { errorOutcome, resultOutcome, type StartedRestore } from './restoreOutcomes';
 import { offerProtection } from './offerProtection';
 import { revealPlan } from './restorePlanPanel';
 import type { Services } from '../services';
@@ -27,7 +26,6 @@ import { runOperation } from '../commands/runOperation';
 import {
   confirmPlan,
   copySafetyBackup,
-  failureOutcome,
   incompleteText,
   logFailure,
   notifyOutcome,
@@ -108,7 +106,7 @@ async function restoreAndReport(
   shown: ShownRestore,
   confirmed: RestoreOptions,
 ): Promise<RestoreResult> {
-  const { entry, target, askKey } = shown;
+  const { entry, target, page, askKey } = shown;
   const { plan } = confirmed;
   // This is read now, because the restore ends that state.
   const isRecovery = entry.observed?.awaitsRestore === true;
@@ -121,7 +119,9 @@ async function restoreAndReport(
   };
   const title = `Restore ${plan.cluster}`;
   const start = performance.now();
-  const running = runOperation(services, entry, title, 'restore', params, { askKey });
+  const activityId = ulid();
+  page.setRestore(activityId, { kind: 'running' });
+  const running = runOperation(services, entry, title, 'restore', params, { askKey, activityId });
   const result = await services.policyStatus.whileRestoring(entry, running);
   const seconds = (performance.now() - start) / 1000;
 
@@ -157,18 +157,21 @@ async function reportFailure(
   // The restore is a step of finishing an unfinished restore, or of going back from it.
   const isWayOut = page.shown.way !== undefined;
   const info = await cleanUpAfterKill(services, shown, toErrorInfo(error));
-  const { message, code, changes, safetyBackup, unfinished } = info;
-  const outcome = { ...failureOutcome(info), changes, safetyBackup };
+  const { message, code, unfinished } = info;
+  const outcome = errorOutcome(startedRestore(shown), info);
+  page.setOutcome(outcome);
+  const { restoreId: id } = page.shown;
+  const { cluster, decryption } = shown.target;
+  if (id !== undefined)
+    followRestore(services, page, { entry, address: { cluster, id, decryption }, seenError: info });
   if (unfinished !== undefined) {
-    page.setOutcome({ ...outcome, next: waysAdvice(unfinished), unfinished });
     // `endUnfinishedRestore` catches this, and shows the plan of the next step.
     if (isWayOut && mayContinueAfter(info)) throw error;
     logFailure(services, info);
     offerWaysOut(services.ui, entry, unfinished, { more: message, code });
     return 'mayPlanAgain';
   }
-  const revert = revertFor(shown, info);
-  page.setOutcome({ ...outcome, revert });
+  const { revert } = outcome;
   const replacesWholeCluster = !isHostedPlan(plan) && plan.changes === undefined;
   // A cluster that is sealed or has no leader accepts no other restore, so the notification offers to recover it.
   if (replacesWholeCluster && fixForError(info) === 'recover') throw error;
@@ -211,13 +214,8 @@ async function cleanUpAfterKill(
   return { ...error, message: `${error.message} ${unfinishedText(unfinished)}`, unfinished };
 }
 
-/**
- * Returns how the restore is reverted, or a sentence that says why it can't be. A step of a `way` out gets neither, because its
- * safety backup has the half-restored files.
- */
-function revertFor({ page, entry }: ShownRestore, result: RestoreResult | ErrorInfo) {
-  const { plan, way } = page.shown;
-  return way === undefined ? revertOf(plan, result, entry.definition.capabilities) : undefined;
+function startedRestore({ page, entry }: ShownRestore): StartedRestore {
+  return { plan: page.shown.plan, way: page.shown.way, definition: entry.definition };
 }
 
 /** Shows a finished restore on its page, and in a notification. */
@@ -228,33 +226,15 @@ async function reportResult(
   duration: string,
 ): Promise<void> {
   const { plan, backupName, choices } = shown.page.shown;
-  const { changes, safetyBackup, replaced, reported, databases } = result;
-  const revert = revertFor(shown, result);
-  const resultWithActions = changes
-    ? { ...result, changes: withPlannedActions(plan, changes) }
-    : result;
-  const message = [
-    restoreChecksText(plan, resultWithActions, shown.entry.definition.countTitles),
-    ...seenLines(result),
-    ...unknownNotices(result).map(noticeText),
-  ].join('\n');
-  shown.page.setOutcome({
-    kind: 'done',
-    message,
-    duration,
-    changes,
-    safetyBackup,
-    revert,
-    replaced,
-    reported,
-    databases,
-  });
+  const outcome = resultOutcome(startedRestore(shown), result);
+  shown.page.setOutcome({ ...outcome, duration });
+  const { revert } = outcome;
   const isIrreversible = typeof revert === 'string';
   const { text, isPartial } = restoredMessage(
     plan,
     backupName,
     !isIrreversible,
-    changes,
+    result,
     choices.only,
     shown.entry,
   );

@@ -13,13 +13,13 @@ import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { PlanOutcome } from '../../runtime/messages/planMessages';
 import { undoneMessage } from '../../sheets/undo';
 import type { Replan } from './planSession';
+import { failureOutcome } from './restoreOutcomes';
 import type { Services } from '../services';
 import { showCommandError } from '../commands/runCommand';
 import { runOperation } from '../commands/runOperation';
 import {
   confirmPlan,
   copySafetyBackup,
-  failureOutcome,
   incompleteText,
   logFailure,
   notifyOutcome,
@@ -93,7 +93,7 @@ function showFailure(services: Services, shown: ShownUndo, plan: UndoPlan, error
   }
 }
 
-function afterCancelText({ safetyBackup }: UndoPlan): string {
+export function afterCancelText({ safetyBackup }: UndoPlan): string {
   const previous = ' If so, the previous state is in the newest "Safety backup (before undo)".';
   return `Some changes may already be undone.${safetyBackup ? previous : ''} Plan again to see what is left.`;
 }

@@ -18,6 +18,11 @@ export interface SavedPlan {
   shown: ShownPlan;
 }
 
+/** A restore that has started. Its record has all else. */
+export interface SavedRestore extends Pick<ShownPlan, 'way'> {
+  restoreId: string;
+}
+
 export interface PlanStorage {
   workspaceState: Pick<vscode.Memento, 'get' | 'update'>;
   secrets: Pick<vscode.SecretStorage, 'get' | 'store'>;
@@ -47,6 +52,10 @@ export function savePlan(storage: PlanStorage, page: string, { origin, shown }: 
   return write(storage, page, () => (origin.isEncrypted ? seal(storage, saved) : saved));
 }
 
+export function saveRestore(storage: PlanStorage, page: string, restore: SavedRestore) {
+  return write(storage, page, () => restore);
+}
+
 export function forgetPlan(storage: PlanStorage, page: string) {
   return write(storage, page, () => undefined);
 }
@@ -55,9 +64,9 @@ export function forgetPlan(storage: PlanStorage, page: string) {
 export async function readSavedPlan(
   storage: PlanStorage,
   page: string,
-): Promise<SavedPlan | undefined> {
-  const stored = storage.workspaceState.get<SavedPlan | Sealed>(stateKey(page));
-  if (stored === undefined || 'origin' in stored) return stored;
+): Promise<SavedPlan | SavedRestore | undefined> {
+  const stored = storage.workspaceState.get<SavedPlan | SavedRestore | Sealed>(stateKey(page));
+  if (stored === undefined || !('nonce' in stored)) return stored;
   return unseal(storage, stored).catch(() => undefined);
 }
 

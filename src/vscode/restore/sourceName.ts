@@ -4,21 +4,25 @@ import type { HostedBackup } from '../../core/model/model';
 import { type AnyRestorePlan, isHostedPlan } from '../../core/model/plan';
 import { hostedLabel } from '../../sheets/hosted';
 import { timeText } from '../../text/localTime';
-import type { ChosenSource } from './chosenSource';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupName } from '../tree/backupItem';
 
-/** Returns the short name under which a plan's page and its dialogs show the backup. */
+/**
+ * Returns the short name under which a plan's page and its dialogs show the backup.
+ *
+ * @param id undefined for a file
+ */
 export function sourceName(
   { store }: Services,
   entry: ClusterEntry,
   plan: AnyRestorePlan,
-  { ref, name }: ChosenSource,
+  id: string | undefined,
+  file: string,
 ): string {
   if (isHostedPlan(plan)) return hostedName(plan.backup);
-  const listed = ref.kind === 'backup' ? store.findBackup(entry, ref.id) : undefined;
-  if (listed === undefined) return basename(name);
+  const listed = id === undefined ? undefined : store.findBackup(entry, id);
+  if (listed === undefined) return basename(file);
   const { backup } = listed;
   return backup.safety ? safetyBackupName(backup.created) : backupName(backup);
 }

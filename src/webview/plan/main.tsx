@@ -63,7 +63,7 @@ function Plan({ state }: { state: PlanState }) {
       id: 'replan',
       title: hasStopped || isUndo ? 'Plan Again' : 'Try Again',
       icon: 'refresh',
-      primary: hasStopped,
+      primary: hasStopped && !outcome.isInterrupted,
       hint: 'Checks the cluster again and updates the plan with the same choices',
     },
     // Until then, the button that leads on is in the banner.

@@ -22,7 +22,12 @@ import {
   canChooseConflictPolicy,
   conflictPolicyChoice,
 } from '../../sheets/restoreChanges';
-import { attentionText, exceptionText, problemNotice } from '../../sheets/restoreOutcome';
+import {
+  attentionText,
+  exceptionText,
+  problemNotice,
+  unplannedShortfalls,
+} from '../../sheets/restoreOutcome';
 import { stoppedUndoText, undoneNotice } from '../../sheets/undo';
 import { wayButtons } from '../../sheets/unfinished';
 import { pageText } from '../../text/escape';
@@ -35,11 +40,7 @@ const UPDATES_PLAN = 'Updates the plan. Nothing is changed until you confirm';
 const outcomeNotices = ({ name, done }: ReturnType<typeof wordsOf>) =>
   ({
     asked: { tone: 'info', title: 'Waiting for your confirmation' },
-    running: {
-      tone: 'info',
-      title: `Being ${done}`,
-      text: 'Follow or cancel it in the notification.',
-    },
+    running: { tone: 'info', title: `Being ${done}` },
     done: { tone: 'good', title: 'Restored' },
     failed: { tone: 'bad', title: `The ${name} failed` },
     cancelled: { tone: 'warning', icon: 'circle-slash', title: 'Cancelled' },
@@ -109,7 +110,7 @@ function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
   const attention =
     kind === 'done' ? pageText(exceptionText(plan)) || attentionText(outcome.changes) : '';
   const verdict: Notice = {
-    text: message,
+    text: kind === 'running' ? (message ?? 'Follow or cancel it in the notification.') : message,
     next: applicableEntries([next, typeof revert === 'string' && revert]).join('\n'),
     code,
     actions: [
@@ -124,12 +125,27 @@ function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
     ...(hasStopped &&
       isUndoPlan(plan) &&
       outcome.changes && { title: stoppedUndoText(plan, outcome.changes, kind === 'cancelled') }),
-    ...(unfinished.length > 0 && { title: 'The restore is unfinished' }),
+    ...(unfinished.some(({ record }) => !record) && { title: 'The restore is unfinished' }),
+    ...(outcome.isInterrupted && {
+      tone: unfinished.length > 0 ? 'bad' : 'warning',
+      title: `The ${wordsOf(plan).name} was interrupted`,
+    }),
     ...(attention !== '' && { tone: 'warning', title: `Restored${attention}` }),
+    ...shortfallNotice(outcome),
     ...(kind === 'done' && problemNotice(plan, outcome.changes, pageText)),
     ...(kind === 'done' && isUndoPlan(plan) && undoneNotice(plan, outcome.changes)),
   };
   return verdict.text === `${verdict.title}.` ? { ...verdict, text: undefined } : verdict;
+}
+
+function shortfallNotice({ shortfalls = [], message }: PlanOutcome): Partial<Notice> | undefined {
+  if (unplannedShortfalls(shortfalls).length === 0) return undefined;
+  const isAllWritten = shortfalls.every(({ cause }) => cause === 'notCompared');
+  return {
+    tone: 'warning',
+    title: isAllWritten ? 'Restored, without a complete check' : 'Not restored completely',
+    text: applicableEntries([...shortfalls.map(({ text }) => pageText(text)), message]).join('\n'),
+  };
 }
 
 /** After a restore has stopped, its plan must not read like a result. */

@@ -88,22 +88,17 @@ describe('The panel of a restore plan @repeatable', () => {
     assert.equal(await closing, undefined);
   });
 
-  it('has the title of what it shows: the result, and then the next plan', async () => {
-    const page = showRestorePlan(services, plan('titled'), only);
-    page.setOutcome({ kind: 'done' });
-    await eventually(() => tabs('titled', 'result').length === 1);
-    showRestorePlan(services, plan('titled'), only);
-    await eventually(() => tabs('titled').length === 1);
-  });
-
-  it('closes the results that left nothing to do when the next plan opens', async () => {
-    showRestorePlan(services, plan('failed'), only).setOutcome({ kind: 'failed' });
-    showRestorePlan(services, plan('running'), only).setOutcome({ kind: 'running' });
-    showRestorePlan(services, plan('done'), only).setOutcome({ kind: 'done' });
-    await eventually(() => tabs('done', 'result').length === 1);
+  it('keeps a running restore and its result when other plans open', async () => {
+    const running = showRestorePlan(services, plan('kept'), only);
+    running.setRestore('ID', { kind: 'running' });
+    showRestorePlan(services, plan('kept'), only);
+    await eventually(() => tabs('kept').length === 2);
+    running.setOutcome({ kind: 'done' });
+    await eventually(() => tabs('kept', 'result').length === 1);
+    showRestorePlan(services, plan('kept'), only);
     showRestorePlan(services, plan('next'), only);
-    await eventually(() => tabs('done', 'result').length === 0);
-    assert.deepEqual([tabs('failed', 'result').length, tabs('running').length], [1, 1]);
+    await eventually(() => tabs('next').length === 1);
+    assert.deepEqual([tabs('kept', 'result').length, tabs('kept').length], [1, 1]);
   });
 
   it('returns exactly the plan that the page showed, with the entered secret values', async () => {

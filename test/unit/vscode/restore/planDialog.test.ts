@@ -102,9 +102,17 @@ describe('the notification after a restore', () => {
     });
   });
 
+  it('is no plain success after a shortfall, but names a skipped conflict as an exception', () => {
+    const plan = itemisedPlan([replaced('kv/a'), change('kv/b', { action: 'conflict' })]);
+    const after = (cause: 'differs' | 'conflict') =>
+      restoredMessage(plan, 'nightly', true, { shortfalls: [{ cause, text: '' }] }).text;
+    assert.equal(after('differs'), '"prod" was not restored completely from nightly.');
+    assert.equal(after('conflict'), 'Restored "prod" from nightly, except for kv/b.');
+  });
+
   it('does not sound like a restore of the whole cluster after one of a key', () => {
     const only = [{ kind: 'kv', name: 'a' }];
-    const { text } = restoredMessage(itemisedPlan([change('kv/a')]), 'nightly', true, [], only);
+    const { text } = restoredMessage(itemisedPlan([change('kv/a')]), 'nightly', true, {}, only);
     assert.equal(text, 'Restored 1 object in "prod" from nightly.');
     const unticked = itemisedPlan([change('kv/a'), change('kv/b', { chosen: false })]);
     assert.equal(restoredMessage(unticked, 'nightly', true).text, text);

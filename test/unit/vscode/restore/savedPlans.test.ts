@@ -5,6 +5,7 @@ import {
   type PlanStorage,
   readSavedPlan,
   savePlan,
+  saveRestore,
 } from '../../../../src/vscode/restore/savedPlans';
 
 function mockStorage() {
@@ -40,9 +41,17 @@ describe('A plan that is saved for a reload', () => {
     const { storage, secrets, text } = mockStorage();
     await savePlan(storage, 'prod', saved(true));
     assert.doesNotMatch(text(), /merger/);
-    assert.equal((await readSavedPlan(storage, 'prod'))?.shown.plan.changes?.[0]?.id, 'kv/merger');
+    assert.match(JSON.stringify(await readSavedPlan(storage, 'prod')), /kv\/merger/);
     secrets.clear();
     assert.equal(await readSavedPlan(storage, 'prod'), undefined);
+  });
+
+  it('is only an ID once its restore has started, which needs no secrets', async () => {
+    const { storage, secrets } = mockStorage();
+    void savePlan(storage, 'prod', saved(true));
+    await saveRestore(storage, 'prod', { restoreId: 'ID' });
+    secrets.clear();
+    assert.deepEqual(await readSavedPlan(storage, 'prod'), { restoreId: 'ID' });
   });
 
   it('stays forgotten if its page is closed while it is being encrypted', async () => {
