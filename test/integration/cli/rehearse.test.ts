@@ -130,7 +130,7 @@ describe('A rehearsed restore of Consul @repeatable', function () {
       await expectRun(['rehearse', 'prod'], 0, /^OK .* restored in [^]*not compared/);
       await expectRun(['diff', 'prod'], 3, /contents\.notUnderstood/);
       await consul.request('DELETE', '/v1/kv/app/7');
-      await expectRun(['restore', 'prod', '--to', 'prod', '--yes'], 0, /not compared/);
+      await expectRun(['restore', 'prod', '--to', 'prod', '--yes'], 4, /not compared/);
       assert.equal((await consul.request('GET', '/v1/kv/app/7?raw')).body.toString(), '7');
     } finally {
       await proxy.close();

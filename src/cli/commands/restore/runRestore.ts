@@ -131,7 +131,8 @@ async function restoreAndPrint(
       out.note(out.adviceText(goBackAdvice(plan, revert.safetyBackup)));
     throw end.error;
   }
-  const { result } = end;
+  // A user who has confirmed the plan has seen its conflicts, and was asked about them.
+  const result = options.yes ? end.result : withConflictsChosen(end.result);
   report(cli, request, plan, { restored: true, ...result });
   out.text('\n');
   const revert = revertAfter(result);
@@ -145,6 +146,11 @@ async function restoreAndPrint(
   const isIncomplete = result.shortfalls ?? result.changes?.some(({ problem }) => problem);
   if (isIncomplete) cli.outcome.exit = EXIT.incomplete;
   return result;
+}
+
+function withConflictsChosen({ shortfalls = [], ...result }: RestoreResult): RestoreResult {
+  const others = shortfalls.filter(({ cause }) => cause !== 'conflict');
+  return others.length === 0 ? result : { ...result, shortfalls: others };
 }
 
 function terminalRestoreDialog(
