@@ -45,6 +45,20 @@ const BYSTANDERS = {
   upsun: ['upsun/bystanders'],
 } satisfies Record<keyof typeof CLUSTER_TYPES, string[]>;
 
+/** A restore that is killed, or that others interfere with, by cluster type. */
+const KILLED_RESTORES = {
+  consul: ['consul/killedRestore'],
+  nomad: ['nomad/killedRestore'],
+  vault: ['vault/killedRestore'],
+  etcd: ['etcd/killedRestore'],
+  docker: ['compose/killedRestore'],
+  swarm: ['swarm/killedRestore'],
+  kubernetes: ['kubernetes/killedRestore'],
+  ucp: ['ucp/killedRestore'],
+  dcos: ['dcos/killedRestore'],
+  upsun: ['upsun/killedRestore'],
+} satisfies Record<keyof typeof CLUSTER_TYPES, string[]>;
+
 /** With the shortest configuration, nothing is lost and no secret is readable. */
 const SAFE_DEFAULTS = [
   'consul/defaults',
@@ -156,6 +170,7 @@ export const ALWAYS = [
   ...Object.values(CLUSTER_TYPES).flat(),
   ...Object.values(DATABASES).flat(),
   ...Object.values(BYSTANDERS).flat(),
+  ...Object.values(KILLED_RESTORES).flat(),
   ...SAFE_DEFAULTS,
   ...SERVER_FILES,
   ...RECOVERY_FROM_A_BUCKET,

@@ -134,8 +134,17 @@ export class RestoreScene {
 
   /** Returns the ID of the backup that `restore prod` takes. */
   async newestRestorable(): Promise<string | undefined> {
-    const args = this.restoreArgs().map((arg) => (arg === this.backupId ? 'prod' : arg));
-    const printed = await this.cli.json([...args, '--dry-run']);
+    const platform = this.kind.replaces === 'onPlatform' ? ['--platform'] : [];
+    // The plan may be blocked, but it still names its backup.
+    const { out, err } = await this.cli.run([
+      'restore',
+      'prod',
+      ...platform,
+      '--dry-run',
+      '--json',
+    ]);
+    assert.notEqual(out, '', err);
+    const printed: unknown = JSON.parse(out);
     return textAt(printed, 'source', 'backupId') ?? textAt(printed, 'plan', 'backup', 'id');
   }
 
