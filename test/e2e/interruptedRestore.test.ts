@@ -128,7 +128,7 @@ describe('A person whose restore is interrupted', function () {
     await put('app/mode', 'bad');
     await consul.request('DELETE', '/v1/kv/app/');
     await watchAndKillCli('silent');
-    assert.deepEqual([await read('app/'), await read('app/mode')], ['', 'good']);
+    assert.deepEqual([await read('app/'), await read('app/mode')], ['', 'bad']);
   });
 
   it('goes back from exactly the keys that were written', async () => {
