@@ -31,9 +31,12 @@ export function followRestore(
   let poll: NodeJS.Timeout | undefined;
   const read = async () => {
     clearTimeout(poll);
-    if (!isShown()) return stop();
-    const opened = await services.machines.of(entry).call('recordedRestore', address);
-    if (opened?.shown === undefined) return stop();
+    const machine = services.machines.of(entry);
+    const opened = isShown() ? await machine.call('recordedRestore', address) : undefined;
+    if (opened?.shown === undefined) {
+      stop();
+      return;
+    }
     if (opened.record.isRunning) {
       poll = setTimeout(readAgain, POLL_MS).unref();
       if (page.shown.outcome?.kind === 'running') return;
