@@ -52,7 +52,6 @@ describe('A restore of Kubernetes objects', () => {
     replaces: 'objects',
     args: choosing((name) => `namespace/${NAMESPACE}/configmaps/${name}`),
     writes: /^(PUT|POST|PATCH) (?!.*dryRun).*\/killed-objects\/configmaps/,
-    missesLaterWrites: true,
     sample: ['repair --finish', 'repair --go-back'],
   });
 });

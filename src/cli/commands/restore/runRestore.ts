@@ -142,7 +142,7 @@ async function restoreAndPrint(
   const verdict = restoredNotice(plan, shown, back);
   out.fitted(resultForms(plan, result, verdict, system?.countTitles));
   for (const { cause, text } of result.shortfalls ?? [])
-    out.warn(cause === 'conflict' ? `${text} ${replaceAdvice(plan, step !== undefined)}` : text);
+    out.warn(cause === 'conflict' ? `${text} ${conflictAdvice(plan, step !== undefined)}` : text);
   const isIncomplete = result.shortfalls ?? result.changes?.some(({ problem }) => problem);
   if (isIncomplete) cli.outcome.exit = EXIT.incomplete;
   return result;
@@ -249,9 +249,13 @@ function withoutRepeated(result: ChangeResult, error: string): ChangeResult {
 const EXCEPT_ADVICE =
   'The plan shows the reason for each object. Resolve it, or leave the object out with --except.';
 
-function replaceAdvice({ changes }: AnyRestorePlan, isStep = false): string {
-  if (isStep)
-    return 'To overwrite what differs, and lose its newer data, restore it with --conflict replace.';
+function conflictAdvice(plan: AnyRestorePlan, isStep: boolean): string {
+  return isStep
+    ? 'To overwrite what differs, and lose its newer data, restore it with --conflict replace.'
+    : `${replaceAdvice(plan)} To keep it on purpose, add --conflict skip.`;
+}
+
+function replaceAdvice({ changes }: AnyRestorePlan): string {
   const lost = lostNodeConflicts(changes);
   if (!lost) return 'To overwrite what differs, and lose its newer data, add --conflict replace.';
   if (lost.ids.length === 0)

@@ -13,8 +13,6 @@ import type { ObjectRef } from '../objects/paths';
 import { sendWrite } from './startingWebhooks';
 
 export const PARALLEL_REQUESTS = 12;
-/** Names our writes in an object's `managedFields`. */
-export const FIELD_MANAGER = 'cluster-backup';
 
 /** The secrets in `wanted` and `live` are masked in refusals. */
 export interface Located {
@@ -22,6 +20,8 @@ export interface Located {
   resource: Resource;
   wanted?: KubernetesObject;
   live?: KubernetesObject | undefined;
+  /** What the cluster has stored at our last write. `Cluster` sets it. */
+  written?: KubernetesObject;
 }
 
 const causesSchema = z.object({
@@ -162,14 +162,15 @@ export class Cluster {
   }
 
   async #write(
-    { ref, wanted, live }: Located,
+    located: Located,
     method: 'POST' | 'PUT' | 'PATCH',
     path: string,
     body: JsonObject,
     contentType?: string,
   ): Promise<KubernetesObject> {
+    const { ref, wanted, live } = located;
     const query = {
-      fieldManager: FIELD_MANAGER,
+      fieldManager: 'cluster-backup',
       // Otherwise the server drops the fields that it does not know.
       fieldValidation: 'Strict',
       dryRun: this.mode === 'dryRun' ? 'All' : undefined,
@@ -184,7 +185,9 @@ export class Cluster {
     const response = await sendWrite(this.client, { ...request, signal: this.signal });
     if (response.status >= 300)
       throw new Refusal(maskedResponse(response, ref, [body, wanted, live]));
-    return this.#objectOf(path, response);
+    const stored = this.#objectOf(path, response);
+    if (this.mode === 'write') located.written = stored;
+    return stored;
   }
 
   #objectOf(path: string, response: ApiResponse): KubernetesObject {

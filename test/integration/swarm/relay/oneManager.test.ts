@@ -83,7 +83,12 @@ describe('A swarm of which only one manager’s socket is known @repeatable', fu
     const { out, err } = await cli.run(['restore', backup, '--to', 'prod', '--dry-run']);
     const [, printed] = /To continue, run:\s+cluster-backup (.*)/.exec(out + err) ?? [];
     assert.ok(printed, err + out);
-    await succeed(...printed.replace('--dry-run', '--yes').split(' '), ...answers);
+    await succeed(
+      ...printed.replace('--dry-run', '--yes').split(' '),
+      '--conflict',
+      'skip',
+      ...answers,
+    );
     assert.equal(await sql('SELECT count(*) = (TABLE total) FROM orders'), 't');
     assert.ok(Number(await sql('TABLE total')) >= ordersBefore);
     assert.equal(await inService('web', 'md5sum /uploads/photo'), upload);

@@ -2,18 +2,11 @@ import { toErrorInfo } from '../../../../core/errors';
 import type { ChangeResult } from '../../../../core/model/model';
 import type { ProgramAnswer, RestoredAnswer, RunContext } from '../../../../core/ports';
 import { truncatedListText } from '../../../../text/figures';
-import { isObject, type Json, listAt, objectAt, textAt } from '../../../shared/jsonValues';
+import { isObject, type Json, objectAt } from '../../../shared/jsonValues';
 import type { KubernetesClient } from '../../connection/client';
 import type { KubernetesObject } from '../../objects/object';
 import { pathOf } from '../../objects/paths';
-import {
-  Cluster,
-  FIELD_MANAGER,
-  isBeingDeleted,
-  type Located,
-  Refusal,
-  uidOf,
-} from '../../cluster/cluster';
+import { Cluster, isBeingDeleted, type Located, Refusal, uidOf } from '../../cluster/cluster';
 import { differencesOf, isSame } from '../../cluster/differences';
 import { type Found, readAll } from '../../cluster/readAll';
 import { isHistory } from '../resources/clusterOwn';
@@ -164,36 +157,35 @@ export async function notRunningLines(
 
 /** Compares a written object with the backup. What a program has written since is only a warning. */
 export function compareRestored(
-  step: Pick<Step, 'ref' | 'wanted' | 'patched' | 'live'> & Partial<Pick<Step, 'object'>>,
+  {
+    ref,
+    wanted,
+    patched,
+    written,
+  }: Pick<Step, 'ref' | 'wanted' | 'patched'> & Pick<Located, 'written'>,
   found: Found,
 ): Finding | undefined {
-  const { ref, wanted, patched } = step;
   if (found instanceof Refusal) return { difference: `Not checked afterwards: ${found.message}.` };
   if (found === undefined || isBeingDeleted(found)) {
     return ref.resource === 'jobs.batch'
       ? { message: 'The cluster has deleted it since, as it does with old Jobs.' }
       : { difference: 'It was restored, but has been deleted since.' };
   }
-  const differences = differencesOf(
-    ref,
-    withoutAdditions(found, wanted) as KubernetesObject,
-    wanted,
-    patched !== undefined,
-  );
+  const differencesIn = (object: KubernetesObject) =>
+    differencesOf(
+      ref,
+      withoutAdditions(object, wanted) as KubernetesObject,
+      wanted,
+      patched !== undefined,
+    );
+  const differences = differencesIn(found);
   if (differences.length === 0) return undefined;
   const text = `Differs from the backup: ${truncatedListText(differences, 3)}.`;
-  const known = new Set([step.object, step.live].flatMap(writesOfOthers));
-  return writesOfOthers(found).some((write) => !known.has(write))
-    ? { warning: `${text} A program has changed it since.` }
-    : { difference: text };
-}
-
-/** A webhook changes our own request, so it is not among these. Nor are writes of the status. */
-function writesOfOthers(object: KubernetesObject | undefined): string[] {
-  return listAt(object, 'metadata', 'managedFields')
-    .filter((entry) => textAt(entry, 'manager') !== FIELD_MANAGER)
-    .filter((entry) => textAt(entry, 'subresource') !== 'status')
-    .map((entry) => [textAt(entry, 'manager'), textAt(entry, 'time')].join());
+  // What a webhook changes differs already in the response to our write.
+  const atOnce = written ? differencesIn(written) : differences;
+  return differences.some((field) => atOnce.includes(field))
+    ? { difference: text }
+    : { warning: `${text} A program has changed it since.` };
 }
 
 /** Finds the objects that needed no write, but were changed while the others were written. */

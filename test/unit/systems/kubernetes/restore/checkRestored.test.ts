@@ -20,10 +20,8 @@ describe('The check after a Kubernetes restore', () => {
   });
 
   it('does not count what another program has written since', () => {
-    const changed = secret({ password: 'bmV3' });
-    const managedFields = [{ manager: 'operator', time: '2027-01-01T00:00:00Z' }];
-    const metadata = { ...changed.metadata, managedFields };
-    const { difference, warning } = compareRestored(step, { ...changed, metadata }) ?? {};
+    const restored = { ...step, written: step.wanted };
+    const { difference, warning } = compareRestored(restored, secret({ password: 'bmV3' })) ?? {};
     assert.equal(difference, undefined);
     assert.match(warning ?? '', /A program has changed it since/);
   });
