@@ -148,7 +148,7 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
       `folder/${lost.hostname}`,
     ];
     const policies = ofLostNode.flatMap((path) => ['--conflict', `${path}=replace`]);
-    const replaced = await restore('--answer', answer, ...policies, '--yes');
+    const replaced = await restore('--answer', answer, ...policies, '--conflict', 'skip', '--yes');
     assert.equal(replaced.code, 0, replaced.text);
     for (const name of Object.keys(services)) {
       const task: string = await spare.docker('ps', '-q', '--filter', `volume=${name}`);
