@@ -59,6 +59,8 @@ describe('A person whose restore is interrupted', function () {
 
   /** Opens the page of a restore that the command line runs, and kills that. */
   async function watchAndKillCli(kind: 'lost' | 'silent'): Promise<void> {
+    await put('app/mode', 'bad');
+    await consul.request('DELETE', '/v1/kv/app/');
     await workbench.hideNotifications();
     const [, cli] = await Promise.all([stall(kind), startCli(RESTORE_KEYS)]);
     await workbench.openRow('Activity', /^Restore prod(?!.*done)/);
@@ -125,8 +127,6 @@ describe('A person whose restore is interrupted', function () {
   });
 
   it('sees a restore of another process run, and be killed', async () => {
-    await put('app/mode', 'bad');
-    await consul.request('DELETE', '/v1/kv/app/');
     await watchAndKillCli('silent');
     assert.deepEqual([await read('app/'), await read('app/mode')], ['', 'bad']);
   });
@@ -147,11 +147,9 @@ describe('A person whose restore is interrupted', function () {
     await watchAndKillCli('lost');
     await button('Finish Restore…').click();
     await page().getByText('Finishes a restore').waitFor();
-    let hasWritten = false;
-    const isCheck = (method: string) => {
-      hasWritten ||= isWrite(method);
-      return hasWritten && method === 'GET';
-    };
+    // Each of the two keys is written by one transaction, and then read by another.
+    let transactions = 0;
+    const isCheck = (method: string) => isWrite(method) && ++transactions > 2;
     await Promise.all([stall('lost', isCheck), confirmRestore()]);
     await workbench.answerNotification(/Restore prod/, 'Cancel');
     await heading('Restored, without a complete check');
