@@ -192,6 +192,7 @@ export const ALWAYS = [
   'e2e/server',
   'e2e/protectCluster',
   'e2e/swarmNodes',
+  'e2e/interruptedRestore',
 ];
 
 /** What `npm test` runs. */
