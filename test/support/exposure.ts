@@ -54,7 +54,7 @@ export class ExposureWatch {
 
   /** A hard link keeps a file's content after it is deleted. */
   private keepFiles(): void {
-    for (const entry of readdirSync(this.folder, { recursive: true, withFileTypes: true })) {
+    for (const entry of entriesBelow(this.folder)) {
       if (!entry.isFile()) continue;
       const path = join(entry.parentPath, entry.name);
       try {
@@ -66,6 +66,15 @@ export class ExposureWatch {
         // Deleted just now.
       }
     }
+  }
+}
+
+/** Returns nothing if a folder, such as a lock, is deleted meanwhile. The next look follows at once. */
+function entriesBelow(folder: string) {
+  try {
+    return readdirSync(folder, { recursive: true, withFileTypes: true });
+  } catch {
+    return [];
   }
 }
 

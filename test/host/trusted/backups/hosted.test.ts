@@ -478,12 +478,13 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const { ui, done } = begin({ confirm: true, presses: ['Revert Restore…'] });
       await until('the page', () => page()?.state === 'planned');
       handlePlanRequest('shop', { type: 'restore', edit: 0 });
-      await done;
+      await until('the plan that reverts it', () => page()?.reverts !== undefined);
       assert.match(ui.told.join(), /failed, and may have changed the cluster/);
-      assert.ok(page()?.reverts);
       assert.match(JSON.stringify(ran('planRestore').at(-1)?.params['source']), /"before-1"/);
       assert.equal(ran('restore').length, 1);
-      handlePlanRequest('shop', { type: 'close' });
+      // The page of the failed restore is still open, and waits for Plan Again.
+      await vscode.commands.executeCommand('workbench.action.closeAllEditors');
+      await done;
     });
 
     it('are restored after a dry run only when the user asks and confirms', async () => {

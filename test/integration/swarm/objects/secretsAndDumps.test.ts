@@ -107,7 +107,8 @@ describe('The values of secrets, dumps and images @repeatable', function () {
     assert.match(plan.out, /load the dump afterwards.*\n.*rows were read while db ran/);
     const except = ['--except', 'secret/unused', '--except', 'service/migrate'];
     const restored = await run(...args, ...except, '--yes');
-    assert.equal(restored.code, 0, restored.err);
+    assert.equal(restored.code, 4, restored.err);
+    assert.match(restored.err, /Missing: dump\/db\/broken/);
     assert.equal(await inTask(empty, 'db', 'cat', '/run/secrets/db.txt'), VALUE);
     const services = () => empty.docker('service', 'ls', '--format', '{{.Name}}');
     const job = ['restore', id, '--to', 'next', '--only', 'service/migrate', '--yes'];
