@@ -102,4 +102,4 @@ export function encryptionAdvice(cluster: string): Advice {
   return advise`Turn encryption on with ${commandPart('encrypt', cluster)}.`;
 }
 
-export const UNCONFIRMED_RESTORE_ADVICE = advise`Before you try again, check the log of the leader, and compare the cluster with the backup: run ${commandPart('planRestore')}.`;
+export const UNCONFIRMED_RESTORE_ADVICE = advise`Before you try again, check the log of the leader, and compare the cluster with the backup${perCaller(': run the same command with --dry-run', ' in a new plan')}.`;

@@ -172,8 +172,8 @@ describe('Single objects of a Consul backup', function () {
     await write();
     const results = await apply();
     await adapter.close();
-    assert.equal(results[0]?.result, 'failed');
-    assert.match(results[0].message ?? '', /was changed after the plan/);
+    assert.equal(results[0]?.result, 'left');
+    assert.match(results[0].difference ?? '', /was changed after the plan/);
   };
 
   it('are not overwritten if someone writes them at the same moment', async () => {

@@ -10,6 +10,7 @@ import { type RunningNomad, sharedNomad } from '../../programs/nomad/server';
 import type { SiteBackup } from '../../support/clusterSite';
 import { NomadSite } from './support/nomadSite';
 import { purgeJob } from './support/wholeCluster';
+import { CHANGED_SINCE_PLAN } from '../../../src/systems/shared/objects/outcomes';
 import { itemisedPlan } from '../../support/itemisedPlan';
 
 const SUBMISSION = {
@@ -244,8 +245,8 @@ describe('Nomad: single objects', function () {
     });
     await assert.rejects(restore(planned), { code: 'core.planChanged' });
     assert.deepEqual(
-      results.map(({ message }) => message),
-      Array(RESTORABLE.length).fill('not restored, because it was changed after the plan was made'),
+      results.map(({ difference }) => difference),
+      Array(RESTORABLE.length).fill(CHANGED_SINCE_PLAN.difference),
     );
     assertNoSecret(results);
     assert.deepEqual(await readAll(), later);

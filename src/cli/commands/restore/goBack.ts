@@ -34,7 +34,7 @@ export async function recordedRevert(
 
 export function throwUnreadRecord(backup: string): never {
   throw cliErrors.usage({
-    message: `The record of the restore with ${backup} can't be read.`,
+    message: `The record of the restore with ${backup} can't be read. The passphrase or key may be wrong.`,
     next: 'Give the passphrase or key from the time of the restore, or restore that backup and choose the objects with --only.',
   });
 }

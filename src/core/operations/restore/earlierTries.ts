@@ -32,9 +32,9 @@ export async function findEarlierTries(
     const details = await readDetails(deps, record);
     if (!covers(plan, record, details)) continue;
     found.ended.push(record.id);
-    const { safetyBackup, backup } = record;
+    const { safetyBackup } = record;
     if (safetyBackup === undefined || details?.revertAll === undefined) continue;
-    if (backup === own.backup && staysWithin(plan, record, details))
+    if (staysWithin(plan, record, details))
       found.revert ??= revertTo(safetyBackup, details.revertAll);
   }
   return found;

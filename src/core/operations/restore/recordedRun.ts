@@ -1,4 +1,6 @@
-import { type ErrorInfo, messageOf } from '../../errors';
+import { adviceOf, advise } from '../../advice';
+import { resumeAdvice } from '../../backups/halfRestored';
+import { type ErrorInfo, messageOf, rewordError, toErrorInfo } from '../../errors';
 import { needsWayOut } from '../../model/needsWayOut';
 import type { ListedRestore, RecordedRestore } from '../../model/recordedRestore';
 import { isActiveChange } from '../../model/restoreChoices';
@@ -78,10 +80,16 @@ export class RecordedRun {
     return result;
   }
 
-  async endWithError({ detail: _, ...error }: ErrorInfo): Promise<void> {
+  /** Returns the error to throw. That of a whole restore has no list of results, so it gets the ways out. */
+  async endWithError(thrown: unknown): Promise<unknown> {
+    const { detail: _, ...error } = toErrorInfo(thrown);
     const state = this.#stateAfter(error);
     await this.#end(state, this.#revertOf(error), { error });
-    if (state === 'unfinished') await markNeededBackups(this.deps, [this.#record], this.context);
+    if (state !== 'unfinished') return thrown;
+    await markNeededBackups(this.deps, [this.#record], this.context);
+    if (this.prepared.plan.changes !== undefined) return thrown;
+    const next = advise`${adviceOf(error)} ${resumeAdvice(this.deps.name)}`;
+    return rewordError(thrown, () => ({ next }));
   }
 
   #stateAfter(error: ErrorInfo): RecordedRestore['state'] {

@@ -60,8 +60,7 @@ export async function restore(
       await record.begin();
       const result = await runPrepared(prepared, plannedDeps, record, locked).catch(
         async (error: unknown) => {
-          await record.endWithError(toErrorInfo(error));
-          throw error;
+          throw await record.endWithError(error);
         },
       );
       return record.endWithResult(result);

@@ -41,7 +41,7 @@ export async function unfinishedInFolder(
   context: RunContext,
 ): Promise<UnfinishedRestore[]> {
   const unfinished = records.filter(isUnfinished);
-  const shown: UnfinishedRestore[] = [];
+  const shown: { record: ListedRestore; mayBeRunning: boolean }[] = [];
   for (const record of unfinished) {
     // An interrupted way back leaves the ways out of its restore as they were.
     const isWayBack = records.some(
@@ -52,9 +52,25 @@ export async function unfinishedInFolder(
       : marked.some(({ finish }) => finish.some(({ backup }) => backup === record.backup));
     if (isWayBack || hasMarks) continue;
     const onPlatform = await askPlatform(cluster, record, context);
-    if (onPlatform !== 'done') shown.push(toUnfinished(record, onPlatform === 'running'));
+    if (onPlatform !== 'done') shown.push({ record, mayBeRunning: onPlatform === 'running' });
   }
-  return shown;
+  // Each whole restore overwrites the others, so only the last try is finished, and only the first is reverted.
+  return shown.map(({ record, mayBeRunning }) => {
+    const tries = shown
+      .map((other) => other.record)
+      .filter((other) => isWholeOfSameTarget(record, other));
+    const isFinishedLater = tries.some(({ id }) => id > record.id);
+    const isRevertedEarlier = tries.some(({ id, canGoBack }) => id < record.id && canGoBack);
+    return {
+      ...toUnfinished(record, mayBeRunning),
+      ...(isFinishedLater && { finish: [] }),
+      ...(isRevertedEarlier && { back: [] }),
+    };
+  });
+}
+
+function isWholeOfSameTarget(record: RecordedRestore, other: RecordedRestore): boolean {
+  return other.objects === undefined && other.platform?.target === record.platform?.target;
 }
 
 function toUnfinished(record: RecordedRestore, mayBeRunning: boolean): UnfinishedRestore {

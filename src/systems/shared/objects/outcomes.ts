@@ -8,6 +8,13 @@ export function outcomeOf(path: string, isWritten: boolean): UndoOutcome {
   return { path, result: isWritten ? 'done' : 'conflict' };
 }
 
+/** The result of a write that check-and-set has refused. The safety backup may lack the newer value, so it is kept. */
+export const CHANGED_SINCE_PLAN = {
+  result: 'left',
+  difference:
+    'It was changed after the plan was made, and was not restored. Stop what writes it and restore again, or leave it out.',
+} as const;
+
 /** The request may have arrived. A leader that has lost its quorum may also have passed a write on. */
 const UNANSWERED_CODES = /\.(timeout|reset|cut|stalled|sshFailed|noLeader)$/;
 

@@ -8,7 +8,7 @@ import { mapConcurrently } from '../../../core/util/concurrent';
 import { defined } from '../../../core/util/defined';
 import { truncatedListText } from '../../../text/figures';
 import type { ComparedObject } from './changes';
-import { cancelledAfter, isUnreachable } from './outcomes';
+import { cancelledAfter, CHANGED_SINCE_PLAN, isUnreachable } from './outcomes';
 
 const PARALLEL_READS = 8;
 
@@ -62,11 +62,7 @@ async function writeInOrder(steps: readonly ObjectStep[], context: RunContext) {
     isDisconnected = isUnknown === true;
     results.push(
       result === 'conflict'
-        ? {
-            id,
-            result: 'failed',
-            message: 'not restored, because it was changed after the plan was made',
-          }
+        ? { id, ...CHANGED_SINCE_PLAN }
         : { id, result, ...defined({ isUnknown, message, warning, problem, difference }) },
     );
     if (result === 'failed' && isCancelled()) throw cancelledAfter(results);

@@ -8,7 +8,7 @@ import type { ItemisedPlan, ItemisedRequest, RunContext } from '../../../core/po
 import { isActiveChange, SKIP_BY_DEFAULT } from '../../../core/model/restoreChoices';
 import { defined } from '../../../core/util/defined';
 import type { Environment } from '../../shared/http/settings';
-import { cancelledAfter, failedWrite } from '../../shared/objects/outcomes';
+import { cancelledAfter, CHANGED_SINCE_PLAN, failedWrite } from '../../shared/objects/outcomes';
 import type { VaultClient } from '../api/client';
 import type { VaultCluster } from '../api/cluster';
 import { ifDenied, readSealStatus } from '../api/sys';
@@ -149,10 +149,7 @@ async function readLive(
 async function writeSecret(step: SecretStep): Promise<Outcome> {
   const { name, mount, live, saved } = step;
   // Check-and-set covers neither KV 1 nor custom metadata.
-  if (!isDeepStrictEqual(await mount.read(name), live)) {
-    const message = 'it has changed since the plan was made, and was not written';
-    return { result: 'failed', message };
-  }
+  if (!isDeepStrictEqual(await mount.read(name), live)) return CHANGED_SINCE_PLAN;
   const parts = differingParts(step);
   if (parts.includes('data')) await mount.write(name, saved.data, live.version);
   if (parts.includes('metadata')) await mount.writeMetadata(name, saved.customMetadata);

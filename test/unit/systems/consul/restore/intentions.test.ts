@@ -158,7 +158,7 @@ describe('Intentions that are restored into Consul 1.9 or later', () => {
     const theirs = [intention('web', 'allow', { Description: 'mine' }) as Source];
     const write = () => consul.set('default', 'db', theirs);
     const { results } = await restoreIntentions(consul, [intention('web', 'deny')], write);
-    assert.deepEqual(results, ['failed']);
+    assert.deepEqual(results, ['left']);
     assert.deepEqual(actions(consul), ['default/web allow']);
   });
 
