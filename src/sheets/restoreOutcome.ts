@@ -1,7 +1,6 @@
 // What the editor and the terminal say after a restore, and about reverting it.
 import type { ChangeResult, ItemSelector } from '../core/model/model';
-import type { RestoreResult } from '../core/operations/restore/preparedRestore';
-import type { Shortfall } from '../core/operations/restore/shortfalls';
+import type { RestoreResult, Shortfall } from '../core/operations/restore/preparedRestore';
 import { hasPath } from '../core/model/changeGuards';
 import type { AnyPlan, PlanLine } from '../core/model/plan';
 import { chosenWith, countActions, isActiveChange } from '../core/model/restoreChoices';

@@ -1,7 +1,7 @@
 import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model/model';
 import type { Replaced } from '../../core/operations/restore/replaced';
 import type { Revert } from '../../core/operations/restore/revert';
-import type { Shortfall } from '../../core/operations/restore/shortfalls';
+import type { Shortfall } from '../../core/operations/restore/preparedRestore';
 import type { AnyPlan, PlanLine } from '../../core/model/plan';
 import type { DatabaseChange } from '../../core/ports';
 import type { UnfinishedRestore } from '../../core/model/restoreRecord';

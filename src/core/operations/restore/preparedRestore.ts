@@ -5,7 +5,6 @@ import type { RestoreCheck, Standstill, DatabaseChange, ProgramAnswer } from '..
 import type { BackupOptions } from '../backup/backupRequest';
 import type { Replaced } from './replaced';
 import type { Revert } from './revert';
-import type { Shortfall } from './shortfalls';
 
 /* What the three ways to restore have in common: their options, their two steps, and their result. */
 
@@ -58,6 +57,19 @@ export interface RestoreOptions<Plan = AnyRestorePlan> {
   recordId?: string | undefined;
   /** The secret values that the plan was made with. */
   payloads?: Readonly<Record<string, string>> | undefined;
+}
+
+/** A reason why a restore that has ended is not complete. */
+export interface Shortfall {
+  /**
+   * - `conflict`: objects were kept, although the user has not chosen that.
+   * - `blocked`: the plan has said that they can't be restored.
+   * - `lacking`: the backup does not have them.
+   * - `differs`: the comparison afterwards has found a difference.
+   * - `notCompared`: that comparison could not be made.
+   */
+  cause: 'conflict' | 'blocked' | 'lacking' | 'differs' | 'notCompared';
+  text: string;
 }
 
 export interface RestoreResult {

@@ -135,7 +135,7 @@ export async function findWayBack(
   reader: RecordReader,
   { id, previousIds = [], origin, format, revert: inManifest }: Manifest,
 ): Promise<WayBack | undefined> {
-  if (origin?.kind !== 'safety' && inManifest === undefined) return undefined;
+  if (origin.kind !== 'safety' && inManifest === undefined) return undefined;
   const records = (await reader.backupFolder.restores?.list(reader.name).catch(() => [])) ?? [];
   const record = records.findLast(
     ({ safetyBackup = '', canGoBack }) => canGoBack && [id, ...previousIds].includes(safetyBackup),

@@ -5,20 +5,7 @@ import type { HostedBackup } from '../../model/model';
 import { type AnyRestorePlan, isHostedPlan, type PlannedChange } from '../../model/plan';
 import { chosenWith, isActiveChange, staysMissing } from '../../model/restoreChoices';
 import { applicableEntries } from '../../model/sheet';
-import type { RestoreResult } from './preparedRestore';
-
-/** A reason why a restore that has ended is not complete. */
-export interface Shortfall {
-  /**
-   * - `conflict`: objects were kept, although the user has not chosen that.
-   * - `blocked`: the plan has said that they can't be restored.
-   * - `lacking`: the backup does not have them.
-   * - `differs`: the comparison afterwards has found a difference.
-   * - `notCompared`: that comparison could not be made.
-   */
-  cause: 'conflict' | 'blocked' | 'lacking' | 'differs' | 'notCompared';
-  text: string;
-}
+import type { RestoreResult, Shortfall } from './preparedRestore';
 
 /** Returns the result of a restore that had written everything when it was cancelled. */
 export function resultOfLateCancel(

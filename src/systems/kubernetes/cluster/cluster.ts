@@ -20,8 +20,8 @@ export interface Located {
   resource: Resource;
   wanted?: KubernetesObject;
   live?: KubernetesObject | undefined;
-  /** What the cluster has stored at our last write. `Cluster` sets it. */
-  written?: KubernetesObject;
+  /** What the cluster has stored at our first and our last write. `Cluster` sets it. */
+  written?: [first: KubernetesObject, last: KubernetesObject];
 }
 
 const causesSchema = z.object({
@@ -186,7 +186,7 @@ export class Cluster {
     if (response.status >= 300)
       throw new Refusal(maskedResponse(response, ref, [body, wanted, live]));
     const stored = this.#objectOf(path, response);
-    if (this.mode === 'write') located.written = stored;
+    if (this.mode === 'write') located.written = [located.written?.[0] ?? stored, stored];
     return stored;
   }
 

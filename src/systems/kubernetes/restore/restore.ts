@@ -115,7 +115,7 @@ async function planObjects(
   const listed: ListedFolders = { folders: new Map(), listings: { ...listings } };
   const planning = { cluster, run, choices, listed, records: connections.records };
   const dataPlan = stored && data && (await planData(stored, steps, { ...planning, data }));
-  if (dataPlan && data) await prepareWriters(dataPlan.fills, { run, data });
+  if (dataPlan) await prepareWriters(dataPlan.fills, { run, data });
   if (dataPlan) linkWorkloads(dataPlan, steps);
   const written = await guardStarts(
     cluster,

@@ -183,7 +183,9 @@ describe('Replacing the files of a claim, as the administrator of its namespace,
     await onDisk('rm -r lost+found');
     const finish = printedIn('docs/kubernetes-in-cluster.md', 'repair prod --finish');
     const { code, out, err } = await onOtherMachine(...finish.split(' '), '--yes');
-    assert.equal(code, 0, out + err);
+    // The backup lacks two resources that the administrator of a namespace may not list.
+    assert.equal(code, 4, out + err);
+    assert.match(err, /^Warning: The backup lacks a part of what is selected.*podtemplates/m);
     assert.equal(await onDisk('cksum *day*'), saved);
     assert.deepEqual([await replicas(), await isSuspended()], [1, false]);
     for (const path of [WEB, REPORT, url('configmaps')])

@@ -181,9 +181,9 @@ export function compareRestored(
   const differences = differencesIn(found);
   if (differences.length === 0) return undefined;
   const text = `Differs from the backup: ${truncatedListText(differences, 3)}.`;
-  // What a webhook changes differs already in the response to our write.
-  const atOnce = written ? differencesIn(written) : differences;
-  return differences.some((field) => atOnce.includes(field))
+  // A field that a webhook changes was never stored as we wrote it.
+  const atOurWrites = written?.map(differencesIn) ?? [];
+  return differences.some((field) => atOurWrites.every((fields) => fields.includes(field)))
     ? { difference: text }
     : { warning: `${text} A program has changed it since.` };
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { compareRestored } from '../../../../../src/systems/kubernetes/restore/check/checkRestored';
 import { restartCause, workloadCause } from '../../../../../src/systems/kubernetes/cluster/causes';
+import type { Located } from '../../../../../src/systems/kubernetes/cluster/cluster';
 import type { KubernetesObject } from '../../../../../src/systems/kubernetes/objects/object';
 
 describe('The check after a Kubernetes restore', () => {
@@ -20,7 +21,8 @@ describe('The check after a Kubernetes restore', () => {
   });
 
   it('does not count what another program has written since', () => {
-    const restored = { ...step, written: step.wanted };
+    const written: Located['written'] = [step.wanted, secret({ password: 'bmV3' })];
+    const restored = { ...step, written };
     const { difference, warning } = compareRestored(restored, secret({ password: 'bmV3' })) ?? {};
     assert.equal(difference, undefined);
     assert.match(warning ?? '', /A program has changed it since/);
