@@ -7,6 +7,9 @@ interface Flaws {
   halfRestored?: readonly string[] | undefined;
 }
 
+/** Stands in `halfRestored` for the objects of a restore. Their names can be secret, and a manifest is not encrypted. */
+export const SOME_OBJECTS = 'some objects';
+
 /** Returns what a backup lacks. `incomplete` also lists the half-restored places, which it does contain. */
 export function missingObjectsOf({ incomplete = [], halfRestored }: Flaws): string[] | undefined {
   const missing = incomplete.filter((id) => !halfRestored?.includes(id));
@@ -14,7 +17,7 @@ export function missingObjectsOf({ incomplete = [], halfRestored }: Flaws): stri
 }
 
 export function halfRestoredText(places: readonly string[]): string {
-  return `Half restored when the backup was made: ${truncatedListText(places)}. The files may be a mix of two states.`;
+  return `Half restored when the backup was made: ${truncatedListText(places)}. The data may be a mix of two states.`;
 }
 
 /** Says why a backup is incomplete. */

@@ -246,7 +246,7 @@ export const manifestSchema = z.object({
   revert: z.string().optional(),
   /** The clusters with an unfinished restore that needs this backup, to finish or to go back. It is not pruned. */
   neededBy: z.array(z.string()).min(1).optional(),
-  /** The places that were read during an unfinished restore, so that their files may be a mix of two states. */
+  /** The places, or `SOME_OBJECTS`, that were read during an unfinished restore, and may be a mix of two states. */
   halfRestored: z.array(z.string()).min(1).optional(),
 });
 

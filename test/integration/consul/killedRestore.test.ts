@@ -34,6 +34,7 @@ async function start(): Promise<Subject> {
 describe('A restore of Consul’s keys', () => {
   killedRestores(start, {
     replaces: 'objects',
+    testsMixedBackup: true,
     args: ['--only', 'kv/app/'],
     saves: /^GET \/v1\/snapshot/,
     writes: /^PUT \/v1\/txn/,
@@ -45,6 +46,7 @@ describe('A restore of Consul’s keys', () => {
 describe('A restore of a whole Consul snapshot', () => {
   killedRestores(start, {
     replaces: 'everything',
+    testsMixedBackup: true,
     saves: /^GET \/v1\/snapshot/,
     writes: /^PUT \/v1\/snapshot/,
     sample: ['repair --finish', 'repair --go-back'],

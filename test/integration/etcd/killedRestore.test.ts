@@ -23,6 +23,7 @@ async function start(): Promise<Subject> {
 describe('A restore of etcd’s keys', () => {
   killedRestores(start, {
     replaces: 'objects',
+    testsMixedBackup: true,
     args: choosing((name) => `key/${name}`),
     saves: /Maintenance\/Snapshot$/,
     writes: /KV\/Txn$/,

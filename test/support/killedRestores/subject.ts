@@ -59,6 +59,8 @@ export interface RestoreKind {
   keepsCreated?: boolean;
   /** An object that it has begun to create stays half restored after going back, so those tests create none. */
   leavesCreatedUnfinished?: boolean;
+  /** Whether a backup is made of the half-restored state. Marked files and platforms have tests of their own for that. */
+  testsMixedBackup?: boolean;
   /** The ways out that run by default, for a type whose restores are slow. Default: all. */
   sample?: readonly WayOut[];
 }

@@ -6,6 +6,7 @@ import { BACKED_UP, type KillPoint, RestoreScene } from './scene';
 import { type RestoreKind, type State, type Subject, type WayOut, WAYS_OUT } from './subject';
 import { assertClean, assertUnfinished, restoredFrom, takeWayOut } from './waysOut';
 
+const REFUSED = 3;
 const INCOMPLETE = 4;
 const LOST = { lost: undefined };
 
@@ -66,6 +67,20 @@ function sampleOfSteps(scene: () => RestoreScene, kind: RestoreKind): void {
       assert.deepEqual(await scene().read(), BACKED_UP);
       await assertClean(scene());
       assert.equal(await scene().newestRestorable(), scene().backupId);
+    });
+
+  if (kind.testsMixedBackup)
+    it('does not take a backup of its half-restored state for a good one', async () => {
+      const live = await scene().change();
+      await kill(scene(), firstWrite);
+      const printed = await scene().run(['backup', 'prod', '--yes'], INCOMPLETE);
+      assert.match(printed, /Half restored/);
+      assert.equal(await scene().newestRestorable(), scene().backupId);
+      const mixed = /\b[0-9A-Z]{26}\b/.exec(printed)?.[0] ?? assert.fail(printed);
+      const plan = await scene().run(['restore', mixed, '--dry-run'], REFUSED);
+      assert.match(plan, /core\.halfRestoredBackup/);
+      await scene().run(['manage', 'delete', mixed, '--yes']);
+      await takeWayOut(scene(), 'repair --go-back', live);
     });
 
   for (const way of testsAllCrashes() ? WAYS_OUT : sample)

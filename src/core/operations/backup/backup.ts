@@ -15,6 +15,7 @@ import {
 } from './passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted } from '../interruptedRuns';
 import { runWithLock, lockIfPossible } from '../optionalWrite';
+import { hasHalfRestoredObjects } from '../restore/unfinishedRecords';
 import { earlierFacts } from './earlierFacts';
 import { isCompared } from '../../protection/nextInventory';
 import { type BackupOptions, toBackupRequest } from './backupRequest';
@@ -115,6 +116,8 @@ async function backUpIntoFolder(
   context: RunContext,
 ): Promise<BackupFile> {
   const earlier = await readManifests(deps, context);
+  // Going back from another restore must not be blocked, so a safety backup is not marked.
+  const isMixed = request.purpose !== 'safety' && (await hasHalfRestoredObjects(deps));
   // The check runs once: when the adapter asks for it, or else before the backup is stored.
   let clusterCheck: Promise<void> | undefined;
   const checkCluster: StoreOptions['checkCluster'] = (isSame) => {
@@ -133,7 +136,7 @@ async function backUpIntoFolder(
     });
     const openSource = () => deps.adapter.backup?.({ ...request, checkCluster, ...facts }, context);
     const isRepeated = foundDatabases !== undefined;
-    const storeOptions = { ...options, mode: request.mode, checkCluster, isRepeated };
+    const storeOptions = { ...options, mode: request.mode, checkCluster, isRepeated, isMixed };
     return storeBackup(deps, storeOptions, openSource, context);
   };
 

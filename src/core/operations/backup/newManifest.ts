@@ -9,7 +9,7 @@ import type {
 } from '../../ports';
 import { maskSharePasswords } from '../../util/redact';
 import { VERSION } from '../../version';
-import { halfRestoredText } from '../../backups/halfRestored';
+import { halfRestoredText, SOME_OBJECTS } from '../../backups/halfRestored';
 import { listedDatabases } from '../../model/manifest';
 import { joinedNeeds } from '../../model/restoreNeeds';
 import type { BackupOptions } from './backupRequest';
@@ -32,7 +32,7 @@ export function describeBackup(
   { name, definition }: ClusterDependencies,
   source: BackupSource,
   { report, contentSha256, keyIds }: WrittenContent,
-  options: BackupOptions & { id: string; created: Date },
+  options: BackupOptions & { id: string; created: Date; isMixed?: boolean },
   { scope, inventory, encryption, finished, machine }: BackupFacts,
 ): NewManifest {
   return {
@@ -77,10 +77,11 @@ export function describeBackup(
  */
 function remarks(
   source: BackupSource,
-  { origin }: BackupOptions,
+  { origin, isMixed }: BackupOptions & { isMixed?: boolean },
 ): Pick<Manifest, 'notes' | 'incomplete' | 'halfRestored'> {
   const missing = source.incomplete ?? [];
   const halfRestored = (source.halfRestored ?? []).filter((id) => !missing.includes(id));
+  if (isMixed && halfRestored.length === 0) halfRestored.push(SOME_OBJECTS);
   const incomplete = origin?.kind === 'safety' ? missing : [...missing, ...halfRestored];
   const notes = source.notes.map(maskSharePasswords);
   if (halfRestored.length > 0) notes.push(halfRestoredText(halfRestored));

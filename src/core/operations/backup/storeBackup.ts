@@ -23,6 +23,8 @@ import { describeBackup, manifestScope } from './newManifest';
 export interface StoreOptions extends BackupOptions, Pick<BackupRequest, 'checkCluster'> {
   /** Set for the attempt after a `MissedPause`, which is stored in any case. */
   isRepeated?: boolean;
+  /** A restore of objects has stopped halfway. */
+  isMixed?: boolean;
   /** The time of the backup's content. Default: now. */
   created?: Date;
 }

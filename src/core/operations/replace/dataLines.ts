@@ -77,13 +77,14 @@ function halfRestoredBackupLine({ leftOut }: Content, changes: readonly PlannedC
   const mixed = (leftOut?.halfRestored ?? []).filter((place) =>
     active.some(({ id }) => `${id}/`.startsWith(`${place}/`)),
   );
-  return (
-    mixed.length > 0 &&
-    blocker(
-      'core.halfRestoredBackup',
-      `This backup was made during an unfinished restore of ${truncatedListText(mixed)}`,
-      'Its files may be a mix of two states. Select another backup, or accept this to get exactly these files.',
-      { acceptable: true },
-    )
+  return mixed.length > 0 && halfRestoredBlocker(mixed);
+}
+
+export function halfRestoredBlocker(mixed: readonly string[]): PlanLine {
+  return blocker(
+    'core.halfRestoredBackup',
+    `This backup was made during an unfinished restore of ${truncatedListText(mixed)}`,
+    'Its data may be a mix of two states. Select another backup, or accept this to get exactly that data.',
+    { acceptable: true },
   );
 }

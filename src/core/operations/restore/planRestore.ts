@@ -9,7 +9,7 @@ import type {
   RestorePlan,
   RestorePlanItem,
 } from '../../model/plan';
-import { info, warning } from '../../model/planLines';
+import { info, unlessAccepted, warning } from '../../model/planLines';
 import {
   type ClusterDependencies,
   isItemised,
@@ -18,6 +18,8 @@ import {
   type SnapshotReport,
   type SystemDefinition,
 } from '../../ports';
+import { SOME_OBJECTS } from '../../backups/halfRestored';
+import { halfRestoredBlocker } from '../replace/dataLines';
 import { isPossible } from '../planGuards';
 import { planOnPlatform } from './hostedRestore';
 import { manifestOf, type StoredSource } from '../storedSource';
@@ -99,6 +101,8 @@ async function readAndCompare(
     ...(await changeLines(source, deps, report, systemPlan, options.choices)),
   ];
   const recordedLacks = manifestOf(source) ?? content.leftOut ?? {};
+  if (recordedLacks.halfRestored?.includes(SOME_OBJECTS))
+    items.push(unlessAccepted(halfRestoredBlocker([SOME_OBJECTS]), options.choices?.accept));
   const selection = defined({ changes: systemPlan.changes, choices: options.choices });
   items.push(...lackLines(recordedLacks, { cluster: deps.name, items, ...selection }));
 
