@@ -1,11 +1,11 @@
 # The agent's image, built from the source: see docs/kubernetes-in-cluster.md.
-FROM docker.io/library/node:24-bookworm AS build
+FROM docker.io/library/node:26-bookworm AS build
 WORKDIR /source
 COPY . .
 RUN npm ci --ignore-scripts && node scripts/build.mjs --production
 
 # From here on, it is what "agent unit dockerfile" prints for an installed program.
-FROM docker.io/library/node:24-bookworm-slim
+FROM docker.io/library/node:26-bookworm-slim
 COPY --from=build /source/dist /opt/cluster-backup/dist
 COPY --from=docker.io/restic/restic:0.18.1 /usr/bin/restic /usr/bin/
 COPY --from=docker.io/restic/restic:0.18.1 /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/restic.crt

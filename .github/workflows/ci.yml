@@ -29,7 +29,7 @@ jobs:
       CLUSTER_BACKUP_TEST_CRASHES: ${{ github.event_name == 'schedule' && 'all' || 'sample' }}
     # The tests install Debian packages, and start Docker engines in their own network namespaces.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v4
@@ -54,8 +54,8 @@ jobs:
       fail-fast: false
       matrix:
         os: [windows-latest, macos-latest]
-        # The command still has to work on Node.js 20.
-        node: [20, 24]
+        # The editor has Node.js 24.
+        node: [24, 26]
     env:
       # The tests can't start a Docker engine here. With CI=true that would be a failure; this way it is only reported.
       CI: 'false'

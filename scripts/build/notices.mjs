@@ -27,6 +27,7 @@ const IN_OPENPGP = {
   '@noble/ciphers': 'MIT',
   '@noble/curves': 'MIT',
   '@noble/hashes': 'MIT',
+  '@noble/post-quantum': 'MIT',
   '@openpgp/tweetnacl': 'Unlicense',
   '@openpgp/unbzip2-stream': 'MIT',
   '@openpgp/web-stream-tools': 'MIT',

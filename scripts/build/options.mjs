@@ -49,7 +49,7 @@ export const bundled = {
 export const forNode = {
   ...bundled,
   platform: 'node',
-  target: 'node20',
+  target: 'node24',
   loader: asText,
   // Prefer ES modules, because UMD builds hide their `require` calls from the bundler.
   mainFields: ['module', 'main'],

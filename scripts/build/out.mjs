@@ -44,7 +44,7 @@ export async function buildOut() {
     loader: asText,
     format: 'cjs',
     platform: 'node',
-    target: 'node20',
+    target: 'node24',
     supported: { 'dynamic-import': false },
     define,
     sourcemap: 'inline',

@@ -1,5 +1,5 @@
 // Makes the content of dist/program.pack, which loader.cjs reads.
-// esbuild splits only ES modules into chunks, and Node.js 20 loads those only from separate files. So each chunk becomes
+// esbuild splits only ES modules into chunks, and Node.js loads those only from separate files. So each chunk becomes
 // the body of a function, and names other chunks by their numbers.
 import { transform } from 'esbuild';
 import { basename } from 'node:path';

@@ -4,15 +4,16 @@ import { createRequire } from 'node:module';
 
 type Loader = (entry: string, options: { inMemory: boolean }) => unknown;
 
-/** The same version as `engines.node` in package.json. */
-const OLDEST = { major: 20, minor: 19 };
+/** As `engines.node` in package.json. */
+const REQUIRED = 26;
+/** The editor runs this command with its own Node.js, which is older. */
+const IN_EDITOR = 24;
 
 const version = process.versions.node;
-const [major = 0, minor = 0] = version.split('.').map(Number);
 
-if (major < OLDEST.major || (major === OLDEST.major && minor < OLDEST.minor)) {
+if (Number.parseInt(version) < IN_EDITOR) {
   process.stderr.write(
-    `Error: Cluster Backup does not run on Node.js ${version}: install Node.js ${OLDEST.major}.${OLDEST.minor} or newer.\n`,
+    `Error: Cluster Backup does not run on Node.js ${version}: install Node.js ${REQUIRED} or newer.\n`,
   );
   process.exitCode = 1;
 } else {

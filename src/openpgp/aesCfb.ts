@@ -1,4 +1,4 @@
-import { createCipheriv, type Cipher } from 'node:crypto';
+import { createCipheriv, type Cipheriv } from 'node:crypto';
 
 const BLOCK_BYTES = 16;
 
@@ -7,7 +7,7 @@ const BLOCK_BYTES = 16;
  * blocks. OpenSSL computes it block by block, but in ECB mode the processor works on several blocks at once.
  */
 export class AesCfbDecipher {
-  readonly #blockCipher: Cipher;
+  readonly #blockCipher: Cipheriv;
   /** Begins with the last complete encrypted block, and the bytes that have followed it. */
   #input = Buffer.alloc(2 * BLOCK_BYTES);
   /** How many bytes have followed that block. They were already returned. */

@@ -75,7 +75,7 @@ describe('The packaged extension', () => {
       name: 'large',
       publisher: 'test',
       version: '1.0.0',
-      engines: { vscode: '^1.100.0' },
+      engines: { vscode: '^1.134.0' },
     };
     await writeFile(join(cwd, 'package.json'), JSON.stringify(manifest));
     for (const file of ['LICENSE', 'media/extensionPage.md'])

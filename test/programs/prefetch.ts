@@ -25,7 +25,6 @@ import { ensureRcloneOf } from './storage/rclone';
 import { resticImageFiles } from './storage/restic';
 import { ensureSeaweed } from './storage/seaweed';
 import { ensureNewerGpg } from './tools/newerGpg';
-import { ensureNewestNode } from './tools/newestNode';
 import { ensurePromtool } from './tools/promtool';
 import { ensureSchedulers } from './tools/schedulers';
 import { ensureShellCheck } from './tools/shellcheck';
@@ -80,7 +79,6 @@ const fromCondaForge: Install[] = [
   ensurePodman,
   resticImageFiles,
   ensureDownloads,
-  ensureNewestNode,
 ];
 
 const databases: Install[] = [

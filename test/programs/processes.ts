@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { delimiter, join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 // On Windows, cross-spawn finds batch files such as npm's, and quotes their arguments.
-import spawn from 'cross-spawn';
+import { spawn } from 'cross-spawn';
 import { defined } from '../../src/core/util/defined';
 import { removeOnExit, signalGroup } from './cleanup';
 

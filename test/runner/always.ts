@@ -185,7 +185,7 @@ export const ALWAYS = [
   'incremental/together',
   'incremental/openPlan',
   'releases',
-  'incremental/newestNode',
+  'incremental/editorNode',
   'e2e/mainPaths',
   'e2e/fiveTypes',
   'e2e/newWindow',

@@ -12,7 +12,7 @@ export async function writeGuide(folder: string, hints: readonly Hint[]): Promis
     version: '0.0.1',
     license: 'MIT',
     description: 'Shows what to try with the sample clusters.',
-    engines: { vscode: '^1.100.0' },
+    engines: { vscode: '^1.134.0' },
     main: './main.js',
     activationEvents: ['onStartupFinished'],
     extensionKind: ['workspace'],

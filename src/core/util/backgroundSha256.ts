@@ -21,7 +21,7 @@ class HashThread {
       this.#waiting.shift()?.resolve(reply);
       if (this.#waiting.length === 0) this.#worker.unref();
     });
-    this.#worker.on('error', (error) => {
+    this.#worker.on('error', (error: Error) => {
       this.failure = error;
       for (const waiting of this.#waiting.splice(0)) waiting.reject(error);
     });

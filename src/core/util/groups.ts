@@ -1,4 +1,4 @@
-/** `Map.groupBy`, which Node.js 20 lacks. Items without a key are left out. */
+/** Like `Map.groupBy`, but items without a key are left out, and the type says that no group is empty. */
 export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K | undefined) {
   const groups = new Map<K, [T, ...T[]]>();
   for (const item of items) {

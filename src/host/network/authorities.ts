@@ -52,9 +52,8 @@ async function trustedTexts(): Promise<string[]> {
 async function systemAuthorities(): Promise<string[]> {
   const { SSL_CERT_FILE, SSL_CERT_DIR } = process.env;
   const hasStore = process.platform === 'darwin' || process.platform === 'win32';
-  // Node.js reads the keychains and the stores of Windows since 22.15, with their rules of trust.
-  const { getCACertificates } = tls as { getCACertificates?: (type: 'system') => string[] };
-  const texts = hasStore ? [...(getCACertificates?.('system') ?? [])] : [];
+  // Node.js reads the keychains and the stores of Windows with their rules of trust.
+  const texts = hasStore ? [...tls.getCACertificates('system')] : [];
   const bundles = hasStore ? [] : BUNDLES;
   for (const file of SSL_CERT_FILE ? [SSL_CERT_FILE] : bundles) texts.push(await readPem(file));
   for (const folder of SSL_CERT_DIR?.split(delimiter) ?? []) {

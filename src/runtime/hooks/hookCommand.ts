@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { basename, extname, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
-import spawn from 'cross-spawn';
+import { spawn } from 'cross-spawn';
 import { StringDecoder } from 'node:string_decoder';
 import { agentErrors } from '../../core/agent/clusterProblem';
 import { throwIfCancelled } from '../../core/errors';

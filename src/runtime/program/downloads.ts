@@ -13,7 +13,7 @@ import { httpSettings } from '../../systems/shared/http/settings';
 import { installErrors } from './errors';
 import type { Environment } from '../../core/util/environment';
 
-const NODE_MAJOR = 24;
+const NODE_MAJOR = 26;
 const RESTIC_VERSION = RESTIC_IMAGE.replace(/^.*:/, '');
 const MAX_LIST_BYTES = 1024 ** 2;
 const MAX_PROGRAM_BYTES = 256 * 1024 ** 2;

@@ -119,6 +119,9 @@ async function send(
   throw installErrors.failed({
     message: `${title} could not be installed on the server ${login.server.name}: ${lastLinesOf(output).replace(/\.$/, '')}.`,
     ...(code === NOT_EXECUTABLE && { next: NO_EXEC_STEP }),
+    ...(output.includes('libatomic') && {
+      next: "Install libatomic1 (or libatomic) with the system's package manager, and try again.",
+    }),
     ...(output.includes('GLIBC') && {
       next: "The system is too old for this build. Install Node.js with the system's package manager, and try again.",
     }),

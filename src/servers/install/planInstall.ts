@@ -16,7 +16,7 @@ import { serverScript } from '../serverScript';
 import look from './look.sh';
 
 /** As `engines.node` in package.json. */
-const OLDEST_NODE = '20.19.0';
+const OLDEST_NODE = '26.0.0';
 
 const PLATFORMS = new Map<string, Machine['platform']>([
   ['Linux', 'linux'],

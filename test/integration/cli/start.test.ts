@@ -35,17 +35,17 @@ describe('The start of the packaged command line', () => {
 
   it('reports in one sentence that Node.js is too old', async () => {
     const manifest = await readFile(join(repositoryRoot, 'package.json'), 'utf8');
-    const oldest = /"node": ">=(\d+\.\d+)\.0"/.exec(manifest)?.[1] ?? '';
+    const oldest = /"node": ">=(\d+)\.0\.0"/.exec(manifest)?.[1] ?? '';
     const mockVersion = (version: string) =>
       `Object.defineProperty(process.versions, 'node', { value: '${version}' });`;
-    for (const version of ['18.20.4', '20.18.3']) {
+    for (const version of ['20.20.2', '22.22.0']) {
       assert.deepEqual(await runAfter(mockVersion(version), ['list']), {
         code: 1,
         out: '',
         err: `Error: Cluster Backup does not run on Node.js ${version}: install Node.js ${oldest} or newer.\n`,
       });
     }
-    for (const version of [`${oldest}.0`, '22.0.0']) {
+    for (const version of [`${oldest}.0.0`, '24.15.0']) {
       assert.equal((await runAfter(mockVersion(version), ['--version'])).code, 0);
     }
   });

@@ -31,7 +31,7 @@ describe('The keys in a snapshot of etcd', () => {
         assert.deepEqual(await listingOf(await etcd.snapshot()), []);
         for (let round = 0; round < ROUNDS; round++) {
           const { client, revision } = await cluster.connect(signal);
-          for (const { key, size, fill } of fc.sample(change, {
+          for (const { key, size, fill } of await fc.sample(change, {
             numRuns: 80,
             seed: firstSeed() + round,
           })) {

@@ -85,6 +85,13 @@ describe('A server without Node.js and restic', function () {
     await server.runAsRoot('umount .local; rmdir .local');
   });
 
+  it('names the library that Node.js lacks on a minimal system', async () => {
+    await server.runAsRoot('cd /usr/lib/*-linux-gnu; mv libatomic.so.1 away');
+    const { next } = await expectError(installOn(server, laptop), 'install.failed');
+    assert.match(next, /^Install libatomic1 /);
+    await server.runAsRoot('cd /usr/lib/*-linux-gnu; mv away libatomic.so.1');
+  });
+
   it('names a missing tar', async () => {
     await server.runAsRoot('mv /usr/bin/tar /usr/bin/tar.away');
     const { next } = await expectError(installOn(server, laptop), 'install.failed');

@@ -1,9 +1,4 @@
-import {
-  generateKeyPair,
-  type KeyObject,
-  type KeyPairKeyObjectResult,
-  randomUUID,
-} from 'node:crypto';
+import { generateKeyPair, type KeyObject, randomUUID } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { promisify } from 'node:util';
 import * as z from 'zod';
@@ -27,8 +22,10 @@ const loginSchema = z.union([
 
 const makeKey = () => promisify(generateKeyPair)('rsa', { modulusLength: 2048 });
 
+type KeyPair = Record<'publicKey' | 'privateKey', KeyObject>;
+
 /** RSA keys are slow to make, so all mocks of a process share them. A mock still accepts only its own tokens. */
-let sharedKeys: Promise<[KeyPairKeyObjectResult, KeyPairKeyObjectResult]> | undefined;
+let sharedKeys: Promise<[KeyPair, KeyPair]> | undefined;
 
 /** Accounts, permissions and tokens. Tokens are JWTs signed with RS256. */
 export class Iam {

@@ -13,6 +13,7 @@ for name in mongodump mongorestore mongoexport; do cp "$from"/bin/$name usr/bin;
 /** The shell imports these only for features that no test uses, and npm does not install them. */
 const NOT_INSTALLED = [
   '@babel/preset-typescript',
+  '@tootallnate/quickjs-emscripten',
   'bindings',
   'cpu-features',
   'electron',
@@ -27,7 +28,8 @@ const NOT_INSTALLED = [
 const SHELL: Layer = {
   scripts: { 'opt/mongosh/mongosh': 'mongoshStart.sh', 'opt/mongosh/mongosh.cjs': 'mongosh.cjs' },
   build: `
-mkdir -p usr/bin
+mkdir -p usr/bin usr/lib
+cp $(ldd "$node" | awk '/libatomic/ { print $3 }') usr/lib
 echo '#!/bin/sh
 exec /opt/mongosh/mongosh "$@"' > usr/bin/mongosh
 chmod +x usr/bin/mongosh

@@ -39,7 +39,6 @@ export function keysEnvironment({ id, secret }: S3Keys): Record<string, string> 
 }
 
 export function s3ClientOf(endpoint: string, { id, secret }: S3Keys): S3Client {
-  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
   const credentials = { accessKeyId: id, secretAccessKey: secret };
   return new S3Client({ endpoint, credentials, forcePathStyle: true, region: 'us-east-1' });
 }

@@ -99,7 +99,7 @@ export async function startGrpcStepProxy(target: string): Promise<StepProxy> {
     if (!hasOnlyStatus) sent.pipe(stream);
   }
 
-  const server = http2.createServer().on('stream', (stream, headers) => {
+  const server = http2.createServer().on('stream', (stream: http2.ServerHttp2Stream, headers) => {
     stream.on('error', () => undefined);
     forward(stream, headers).catch(() => stream.destroy());
   });

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { join, sep } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ulid } from 'ulid';
 import { keepUnknownFields } from '../../../src/backupFolder/manifestFile';
 import { backupFileName, backupPath } from '../../../src/backupFolder/names';
 
 describe('names in a backup folder', () => {
-  it('sort by time', () => {
+  it('sort by time', async () => {
     const time = fc.date({ min: new Date(0), max: new Date('2100-01-01'), noInvalidDate: true });
-    fc.assert(
+    await fc.assert(
       fc.property(time, time, (a, b) => {
         const name = (created: Date) =>
           backupFileName({ id: ulid(), cluster: 'c', created, ending: '.snap' });
@@ -18,13 +18,13 @@ describe('names in a backup folder', () => {
     );
   });
 
-  it('never lead out of the backup folder', () => {
+  it('never lead out of the backup folder', async () => {
     const name = fc.oneof(
       fc.string(),
       fc.stringMatching(/^[./\\a:]{1,12}$/),
       fc.constantFrom('..', '.', 'a/../..', '\0'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(name, name, (cluster, file) => {
         let path: string;
         try {
@@ -45,8 +45,8 @@ describe('a manifest with fields of a later version', () => {
   });
   const plain = (value: unknown) => JSON.parse(JSON.stringify(value)) as Record<string, unknown>;
 
-  it('keeps the unknown fields, and updates the known ones', () => {
-    fc.assert(
+  it('keeps the unknown fields, and updates the known ones', async () => {
+    await fc.assert(
       fc.property(json, json, json, (unknown, before, after) => {
         const extra = Object.fromEntries(
           Object.entries(unknown).map(([key, value]) => [`x-${key}`, value]),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as openpgp from 'openpgp';
 import { decryptBytes, encryptBytes, encryptor, withTimeout } from './fixtures';
 
@@ -39,7 +39,7 @@ describe('OpenPGP detection', () => {
   it('does not fail or hang on random bytes', async () => {
     const first = fc.constantFrom(0x84, 0x8c, 0xc1, 0xc3, 0xca, 0x1f);
     await fc.assert(
-      fc.asyncProperty(first, fc.uint8Array({ maxLength: 300 }), async (byte, bytes) => {
+      fc.property(first, fc.uint8Array({ maxLength: 300 }), async (byte, bytes) => {
         await withTimeout(encryptor.detect(Uint8Array.of(byte, ...bytes)));
       }),
     );

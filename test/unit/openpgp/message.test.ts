@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createCipheriv, createHash, randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { deflateRawSync, deflateSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as openpgp from 'openpgp';
 import {
   encryptWithOpenpgpJs,
@@ -85,7 +85,7 @@ describe('OpenPGP messages', function () {
     const encrypted = await message(literal(plain, 'name.snap'));
     const sizes = fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 20 });
     await fc.assert(
-      fc.asyncProperty(sizes, async (pieces) => {
+      fc.property(sizes, async (pieces) => {
         assert.deepEqual(await decryptBytes(encrypted, { passphrase }, pieces), plain);
       }),
       { numRuns: 50 },
@@ -184,7 +184,7 @@ describe('OpenPGP messages', function () {
       bytes: fc.uint8Array({ minLength: 1, maxLength: 8 }),
     });
     await fc.assert(
-      fc.asyncProperty(spot, async ({ at, bytes }) => {
+      fc.property(spot, async ({ at, bytes }) => {
         const changed = Buffer.from(encrypted);
         changed.set(bytes, at);
         if (changed.equals(encrypted)) return;

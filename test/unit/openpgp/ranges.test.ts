@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createCipheriv, randomBytes } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AesCfbDecipher } from '../../../src/openpgp/aesCfb';
 import { PART_BYTES } from '../../../src/openpgp/packets';
 import { encryptBytes, encryptor, encryptWithOpenpgpJs, passphrase } from './fixtures';
@@ -12,7 +12,7 @@ function openRanges(message: Buffer, given = passphrase) {
 }
 
 describe('Decrypting AES in CFB mode', () => {
-  it("reverses OpenSSL's encryption, for each key size and however the input is divided", () => {
+  it("reverses OpenSSL's encryption, for each key size and however the input is divided", async () => {
     const chunks = fc.array(fc.uint8Array({ maxLength: 70, size: 'max' }));
     const property = fc.property(fc.constantFrom(16, 24, 32), chunks, (keyBytes, plain) => {
       const key = Buffer.alloc(keyBytes, 'key');
@@ -21,7 +21,7 @@ describe('Decrypting AES in CFB mode', () => {
       const decrypted = plain.map((chunk) => decipher.update(cipher.update(chunk)));
       assert.deepEqual(Buffer.concat(decrypted), Buffer.concat(plain));
     });
-    fc.assert(property, { seed: 1 });
+    await fc.assert(property, { seed: 1 });
   });
 });
 

@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { connect, type ClientHttp2Session } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Duplex, PassThrough } from 'node:stream';
+import { Duplex, PassThrough, Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { serveRepository } from '../../../src/restic/helper/tunnel';
 
@@ -34,7 +34,8 @@ describe('The tunnel from a helper to its repository', () => {
     failures = [];
     const up = new PassThrough();
     const down = new PassThrough();
-    const side = (readable: Duplex, writable: Duplex) => Duplex.from({ readable, writable });
+    const side = (readable: Duplex, writable: Duplex) =>
+      Duplex.from({ readable: Readable.toWeb(readable), writable: Writable.toWeb(writable) });
     cleanUp = serveRepository(
       root,
       side(up, down),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BUDGETS } from '../../../src/servers/budget';
 import { ConnectionMeter } from '../../../src/servers/connectionMeter';
 import { encodeMessage } from '../../../src/servers/messageText';
@@ -75,9 +75,9 @@ describe('the budget of a call to a server', () => {
     assert.throws(() => meter.charge({ type: 'result', id: 1, value: '' }, large), OVER_LIMIT);
   });
 
-  it('counts no value inside a string, or in the text before a message', () => {
+  it('counts no value inside a string, or in the text before a message', async () => {
     const texts = fc.string({ unit: fc.constantFrom('"', '\\', ',', '{', '[', 'a') });
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (text) => {
         const line = text + encodeMessage({ text, more: {} });
         assert.equal(meter.read(line)?.cost.values, 3);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Readable } from 'node:stream';
 import { decodeMessage, encodeMessage, messageLines } from '../../../src/servers/messageText';
 
@@ -10,7 +10,7 @@ async function linesOf(chunks: Iterable<Buffer>): Promise<string[]> {
 }
 
 describe('the messages between a laptop and a server', () => {
-  it('carry the values that a child process gets', () => {
+  it('carry the values that a child process gets', async () => {
     const values = fc.anything({
       withBigInt: true,
       withMap: true,
@@ -22,7 +22,7 @@ describe('the messages between a laptop and a server', () => {
         fc.date({ noInvalidDate: true }),
       ],
     });
-    fc.assert(
+    await fc.assert(
       fc.property(values, (value) =>
         assert.deepEqual(decodeMessage(encodeMessage({ value })), structuredClone({ value })),
       ),

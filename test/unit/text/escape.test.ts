@@ -19,27 +19,27 @@ import {
 import { outsideText } from '../../support/random/outsideText';
 
 /** Checks each function with the same few hundred texts. */
-function forAllTexts(check: (text: string) => void): void {
-  fc.assert(fc.property(outsideText, check), { numRuns: 400 });
+async function forAllTexts(check: (text: string) => void): Promise<void> {
+  await fc.assert(fc.property(outsideText, check), { numRuns: 400 });
 }
 
 const wellFormed = (text: string) => text.replace(/\p{Surrogate}/gu, '\ufffd');
 const blanks = (text: string) => text.replace(/\s/g, ' ');
 
 describe('text from outside stays text', () => {
-  it('in terminals: no control characters except line breaks and tabs', () => {
-    forAllTexts((text) =>
+  it('in terminals: no control characters except line breaks and tabs', async () => {
+    await forAllTexts((text) =>
       assert.doesNotMatch(printable(text), /(?![\n\t])[\p{Cc}\p{Bidi_Control}]/u),
     );
   });
 
-  it('in what VS Code shows: no links, no icons', () => {
+  it('in what VS Code shows: no links, no icons', async () => {
     // As in VS Code 1.100: src/vs/base/common/linkedText.ts, and iconLabels.ts with the names of themables.ts.
     const link = /\[([^\]]+)\]\(((?:https?:\/\/|command:|file:)[^)\s]+)(?: (["'])(.+?)(\3))?\)/gi;
     const icon = /(\\)?\$\(([A-Za-z0-9-]+(?:~[A-Za-z]+)?)\)/g;
     assert.match('[x](command:evil)', link);
     assert.match('$(sync~spin)', icon);
-    forAllTexts((text) => {
+    await forAllTexts((text) => {
       const shown = editorText(text);
       assert.equal(shown.search(link), -1);
       assert.equal(shown.search(icon), -1);
@@ -58,8 +58,8 @@ describe('text from outside stays text', () => {
     return found.map(({ content }) => content).join('');
   };
 
-  it('in Markdown, at any position', () => {
-    forAllTexts((text) => {
+  it('in Markdown, at any position', async () => {
+    await forAllTexts((text) => {
       const source = escapeMarkdown(text);
       const expected = blanks(printable(blanks(text)));
       for (const place of [`x${source}x`, `| x${source}x |\n|:--|`, `**x${source}x**`]) {
@@ -76,8 +76,8 @@ describe('text from outside stays text', () => {
     });
   });
 
-  it('as code in Markdown', () => {
-    forAllTexts((text) => {
+  it('as code in Markdown', async () => {
+    await forAllTexts((text) => {
       const line = printable(text.replace(/\s*[\n\u2028\u2029]\s*/g, ' '));
       if (line.trim() !== '')
         assert.equal(shownOf(`x ${markdownCode(text)} x`, 'code_inline'), line);
@@ -87,8 +87,8 @@ describe('text from outside stays text', () => {
     });
   });
 
-  it('in HTML', () => {
-    forAllTexts((text) => {
+  it('in HTML', async () => {
+    await forAllTexts((text) => {
       const read = htmlText(text).replace(/&#(\d+);/g, (_, code) =>
         String.fromCharCode(Number(code)),
       );
@@ -97,8 +97,8 @@ describe('text from outside stays text', () => {
     });
   });
 
-  it('in YAML, on one line and as a block', () => {
-    forAllTexts((text) => {
+  it('in YAML, on one line and as a block', async () => {
+    await forAllTexts((text) => {
       assert.deepEqual(parseYaml(`a: { b: ${yamlText(text)} }\nc: 1`), {
         a: { b: wellFormed(text) },
         c: 1,
@@ -112,8 +112,8 @@ describe('text from outside stays text', () => {
     });
   });
 
-  it('in a unit file of systemd', () => {
-    forAllTexts((text) => {
+  it('in a unit file of systemd', async () => {
+    await forAllTexts((text) => {
       const whole = wellFormed(text).replaceAll('\0', '');
       assert.deepEqual(unitWords(`${systemdWord(text)} next`), [whole, 'next']);
       const [argument = ''] = unitWords(systemdArgument(text));
@@ -122,8 +122,10 @@ describe('text from outside stays text', () => {
     });
   });
 
-  it('in environment variables and JSON, however long it is', () => {
-    forAllTexts((text) => assert.equal(messageText(text), wellFormed(text.replaceAll('\0', ''))));
+  it('in environment variables and JSON, however long it is', async () => {
+    await forAllTexts((text) =>
+      assert.equal(messageText(text), wellFormed(text.replaceAll('\0', ''))),
+    );
     const cut = messageText(`${'a'.repeat(29_999)}🗄️${'b'.repeat(200_000)}`);
     assert.equal(cut, `${'a'.repeat(29_999)}…`);
   });

@@ -46,8 +46,6 @@ export async function openS3Store(
   { bucket, prefix, options }: Bucket,
   { lock, silence = IDLE_TIMEOUT_MS, longest = RESPONSE_TIMEOUT_MS }: StoreSettings = {},
 ): Promise<CopyStore> {
-  // The SDK's warning about an old Node version is not useful to our users.
-  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
   const {
     client: settings,
     agents,

@@ -155,7 +155,7 @@ COPY --from=${RESTIC_IMAGE} /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/re
   return `# An image of Cluster Backup. Build it with the program that printed this file:
 #   docker build -t ${commentText(shellWord(image))} -f Dockerfile ${commentText(shellWord(folder))}
 # Then push it to your registry.
-ARG BASE=node:24-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 FROM \${BASE}
 COPY dist ${program}/dist${needs.usesRestic ? restic : ''}
 RUN ln -s ${program}/dist/cli.js /usr/local/bin/cluster-backup

@@ -5,7 +5,7 @@ import { dockerConnectionSchema, enginesField } from '../engine/connectionFields
 import { dumpsField } from './dumpsField';
 import { databasesField, pauseField } from '../../../databases/field';
 
-export const RELAY_IMAGE = 'node:24-alpine';
+export const RELAY_IMAGE = 'node:26-alpine';
 
 const seconds = z.number().positive().max(86_400);
 

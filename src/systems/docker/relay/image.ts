@@ -13,8 +13,8 @@ import { pullImage } from '../engine/pullImage';
 
 export const IMAGE_ADVICE =
   'Set "relayImage" to an image of Node.js that each node has or can pull.';
-/** The default of earlier releases. A swarm without a registry may have only this image. */
-const FORMER_IMAGE = 'node:22-alpine';
+/** The default of version 1.0. A swarm without a registry may have only this image. */
+const FORMER_IMAGE = 'node:24-alpine';
 const REGISTRY_SECONDS = 20;
 const PURPOSE = 'find the image of the relay';
 

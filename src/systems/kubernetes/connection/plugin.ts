@@ -2,7 +2,7 @@ import type { ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
-import spawn from 'cross-spawn';
+import { spawn } from 'cross-spawn';
 import * as z from 'zod';
 import { previousValuesVariable, secretVariable } from '../../../core/config/secrets';
 import { throwIfCancelled } from '../../../core/errors';

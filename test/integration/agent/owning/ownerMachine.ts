@@ -12,7 +12,7 @@ export type Scheduler = 'systemd' | 'cron';
 export const PATIENCE = { timeoutMs: 300_000, everyMs: 500 };
 export const HOME = '/home/ops';
 export const NODE_VERSIONS = `${HOME}/.nvm/versions/node`;
-export const FIRST_NODE = 'v20.19.0';
+export const FIRST_NODE = 'v26.1.0';
 const DAY_MS = 86_400_000;
 const CRON_INTERVAL_MS = 15 * 60_000;
 

@@ -143,7 +143,7 @@ export function playYear(
 
   event('runs a new release below a new Node.js, without any command', async () => {
     release = NEXT_RELEASE;
-    await machine.install('v22.12.0', release);
+    await machine.install('v26.2.0', release);
     if (scheduler === 'systemd') await machine.waitForLog(`The agent of Cluster Backup ${release}`);
     await expectQuietNight();
   });

@@ -29,10 +29,9 @@ describe('Patterns that are translated for restic', () => {
     const top = join(folder.path, 'files');
     const lists = [
       ...USUAL,
-      ...fc.sample(
-        fc.array(pattern, { minLength: 1, maxLength: 3 }),
-        testsAllCrashes() ? 1500 : 100,
-      ),
+      ...(await fc.sample(fc.array(pattern, { minLength: 1, maxLength: 3 }), {
+        numRuns: testsAllCrashes() ? 1500 : 100,
+      })),
     ];
     const cases = lists.map((patterns, at) => ({ patterns, root: `${top}/${at}` }));
     for (const path of cases.flatMap(({ root }) => FILES.map((file) => root + file))) {

@@ -30,8 +30,8 @@ export async function startImageBuilder(atEnd: (one: { stop: () => Promise<void>
   };
   await serveTo(engine.node.pid);
 
-  await docker('import', await nodeImageFiles(folder), 'node:24-bookworm-slim');
-  await docker('import', await nodeImageFiles(folder, { hasNpm: true }), 'node:24-bookworm');
+  await docker('import', await nodeImageFiles(folder), 'node:26-bookworm-slim');
+  await docker('import', await nodeImageFiles(folder, { hasNpm: true }), 'node:26-bookworm');
   const restic = join(folder, 'restic');
   await mkdir(join(restic, 'etc/ssl/certs'), { recursive: true });
   await writeFile(join(restic, 'etc/ssl/certs/ca-certificates.crt'), '');

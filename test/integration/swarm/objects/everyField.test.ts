@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openEngine } from '../../../../src/systems/docker/engine/client';
 import type { DockerEngine } from '../../../../src/systems/docker/engine/engine';
 import { parseDockerConnection } from '../../../../src/systems/docker/engine/connectionFields';
@@ -130,7 +130,7 @@ describe('Docker Swarm: a service that is stopped and started again @repeatable'
     const whole = await supportedSpec();
     let tried = 0;
     await fc.assert(
-      fc.asyncProperty(fc.infiniteStream(fc.boolean()), async (answers) => {
+      fc.property(fc.iterator(fc.boolean(), { minLength: Infinity }), async (answers) => {
         const spec = withSomeFields(whole, () => answers.next().value === true) as Value;
         const [before, , after] = await heldAndReleased(spec);
         assert.deepEqual(after, before);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { temporaryFolder } from '../../../programs/folders';
 import { INCOMPLETE_MARK } from '../../../../src/archives/tar/entryChecker';
 import { JoinedTar } from '../../../../src/archives/tar/joinedTar';
@@ -65,7 +65,7 @@ describe('a tar that is joined from several attempts', () => {
   it('contains every file once and complete, wherever it was interrupted', async () => {
     const before = await tarWith(files('x'));
     const after = await tarWith(files('y'));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(before.length - 1025),
         fc.nat(after.length - 1025),

@@ -27,8 +27,8 @@ describe('a sheet in a terminal', () => {
     assert.doesNotMatch(shown, /Pinned|Restore…/);
   });
 
-  it('passes on no control character', () => {
-    fc.assert(
+  it('passes on no control character', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: 'binary-ascii' }),
         (text) => !/[^\P{Cc}\n\t]/u.test(render(text, 80)),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PathIndex, comparePaths } from '../../../../src/core/contents/pathIndex';
 import { pathBytes, pathName, pathPart } from '../../../../src/core/contents/pathName';
 
@@ -17,8 +17,8 @@ const names = fc
   .map((parts) => Buffer.concat(parts));
 
 describe('the paths of a tree', () => {
-  it('map back to the exact bytes of a name, and contain no control characters', () => {
-    fc.assert(
+  it('map back to the exact bytes of a name, and contain no control characters', async () => {
+    await fc.assert(
       fc.property(names, (name) => {
         const path = pathName(name);
         assert.deepEqual(pathBytes(path), name);
@@ -38,9 +38,9 @@ describe('the paths of a tree', () => {
     assert.equal(pathName(name), 'für/ä/caf%E9');
   });
 
-  it('are found in sorted order, in whatever order they were added', () => {
+  it('are found in sorted order, in whatever order they were added', async () => {
     const paths = fc.array(names.map(pathName), { maxLength: 200 });
-    fc.assert(
+    await fc.assert(
       fc.property(paths, names.map(pathName), (all, wanted) => {
         const index = new PathIndex();
         all.forEach((path, offset) => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   isRemote,
   joinAddress,
@@ -115,7 +115,7 @@ describe('a copy address', () => {
     });
   });
 
-  it('is joined with a file name and split again, for any names', () => {
+  it('is joined with a file name and split again, for any names', async () => {
     const signs = ['a', ' ', '%', '#', '?', '&', '=', ':', '@', '+', 'é', '.', '\\'];
     const name = fc
       .array(fc.constantFrom(...signs, '%20', '?region=x', '?a=b'), { minLength: 1 })
@@ -127,7 +127,7 @@ describe('a copy address', () => {
       fc.tuple(fc.constantFrom('', '/'), path).map(([top, inner]) => `rclone:nas:${top}${inner}`),
       fc.tuple(fc.constantFrom('/', './', 'C:/'), path).map(([top, inner]) => top + inner),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(address, name, (to, file) => {
         const joined = joinAddress(to, `prod/${file}`);
         const split = splitAddress(joined);

@@ -39,7 +39,7 @@ const step = fc.tuple(fc.integer({ min: 0, max: 6 }), fc.option(objects, { freq:
 
 describe('the table of the index', () => {
   it('answers like the backups themselves, in whatever order they were added and deleted', async () => {
-    const property = fc.asyncProperty(fc.array(step, { maxLength: 14 }), async (steps) => {
+    const property = fc.property(fc.array(step, { maxLength: 14 }), async (steps) => {
       const model = new Map<number, Map<string, string>>();
       let table = new IndexTable();
       for (const [day, contents] of steps) {
@@ -98,7 +98,7 @@ describe('the table of the index', () => {
       },
     );
     const backups = fc.array(fc.tuple(objects, coverage), { maxLength: 6 });
-    const property = fc.asyncProperty(backups, async (all) => {
+    const property = fc.property(backups, async (all) => {
       const table = all.reduce(
         (before, [contents, rules], day) => before.with(backupOn(day), listingOf(contents, rules)),
         new IndexTable(),
@@ -166,7 +166,7 @@ describe('the table of the index', () => {
     });
   });
 
-  it('always finishes reading, whatever bytes its rows contain', () => {
+  it('always finishes reading, whatever bytes its rows contain', async () => {
     const property = fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
         assert.ok([...new IndexTable([], [], Buffer.from(bytes)).objects()].length <= bytes.length);
@@ -174,6 +174,6 @@ describe('the table of the index', () => {
         assert.equal((error as { code?: string }).code, 'contents.badNotes');
       }
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { maskedTexts } from '../../../../src/core/contents/changeTexts';
 import { maskBytes, maskText, StreamMasker } from '../../../../src/core/masking/mask';
 import { isSecretFile, secrecyOfPath } from '../../../../src/core/masking/names';
@@ -27,14 +27,14 @@ describe('The masker', () => {
     });
   }
 
-  it('keeps JSON valid', () => {
+  it('keeps JSON valid', async () => {
     assert.equal(maskText('{"password": 4711}'), '{"password": "********"}');
     const pieces = [...PLANTED.flatMap((text) => plain(text).split(/(?=[\s:=@"'])/))];
     const signs = [...'"\'\\\n ,:={}[]#', 'password', 'tokens', 'value', '--token', '-a', '-p'];
     const piece = fc.oneof(fc.constantFrom(...pieces), fc.constantFrom(...signs));
     const text = fc.array(piece, { maxLength: 4 }).map((all) => all.join(''));
     const json = fc.jsonValue({ stringUnit: text, maxDepth: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(json), fc.constantFrom(0, 2), (value, indent) => {
         JSON.parse(maskText(JSON.stringify(value, null, indent)));
       }),

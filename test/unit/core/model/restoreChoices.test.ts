@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RestoreChoices } from '../../../../src/core/model/model';
 import {
   countActions,
@@ -47,8 +47,8 @@ const choices: fc.Arbitrary<RestoreChoices> = fc.record(
 );
 
 describe('Selecting objects of a backup', () => {
-  it('selects and deselects exactly the named objects, whatever was selected before', () => {
-    fc.assert(
+  it('selects and deselects exactly the named objects, whatever was selected before', async () => {
+    await fc.assert(
       fc.property(changes, choices, fc.nat(), fc.boolean(), (all, before, seed, chosen) => {
         const named = all.filter((_, i) => ((seed >> (i % 30)) & 1) === 1);
         const after = withChangesSelected(before, named, chosen);
@@ -62,8 +62,8 @@ describe('Selecting objects of a backup', () => {
     );
   });
 
-  it('returns to the previous selection when a change is reverted', () => {
-    fc.assert(
+  it('returns to the previous selection when a change is reverted', async () => {
+    await fc.assert(
       fc.property(changes, choices, (all, before) => {
         const out = all.filter((one) => isChosen(before, one));
         const after = withChangesSelected(withChangesSelected(before, out, false), out, true);
@@ -72,8 +72,8 @@ describe('Selecting objects of a backup', () => {
     );
   });
 
-  it('gives each object a selector that matches no other', () => {
-    fc.assert(
+  it('gives each object a selector that matches no other', async () => {
+    await fc.assert(
       fc.property(changes, (all) => {
         for (const one of all) {
           assert.deepEqual(

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { newestRestorable } from '../../../../src/core/backups/restorable';
 import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import { decideRetention } from '../../../../src/core/retention/decide';
@@ -19,7 +19,7 @@ function assertWithin(some: Set<string>, all: Set<string>): void {
 }
 
 describe('Retention: the decision for random backups and policies', () => {
-  it('matches a simple reference model, and gives a reason for each backup', () => {
+  it('matches a simple reference model, and gives a reason for each backup', async () => {
     const seen = new Map<string, number>();
     const run = (given: FolderRetention, all: PolicyBackup[], now: number) => {
       const { decisions, stopped } = decideRetention(given, all, new Date(now));
@@ -37,7 +37,7 @@ describe('Retention: the decision for random backups and policies', () => {
       const kind = stopped?.code ?? (slow.kept.length < all.length ? 'goes' : 'stays');
       seen.set(kind, (seen.get(kind) ?? 0) + 1);
     };
-    fc.assert(fc.property(policies, backups, moments, run), { numRuns: 1500 });
+    await fc.assert(fc.property(policies, backups, moments, run), { numRuns: 1500 });
     // Every outcome must occur, or the property would prove little.
     for (const kind of ['goes', 'stays', 'noPolicy', 'newestUnverified', 'newestDamaged']) {
       assert.ok((seen.get(kind) ?? 0) > 0, kind);
@@ -47,34 +47,34 @@ describe('Retention: the decision for random backups and policies', () => {
     }
   });
 
-  it('keeps everything when it is applied again to the kept backups', () => {
+  it('keeps everything when it is applied again to the kept backups', async () => {
     const run = (given: FolderRetention, all: PolicyBackup[], now: number) => {
       const first = kept(given, all, now);
       const left = all.filter(({ id }) => first.has(id));
       assert.deepEqual(kept(given, left, now), first);
     };
-    fc.assert(fc.property(policies, backups, moments, run), RUNS);
+    await fc.assert(fc.property(policies, backups, moments, run), RUNS);
   });
 
-  it('does not depend on the order of the backups', () => {
+  it('does not depend on the order of the backups', async () => {
     const shuffled = backups.chain((all) =>
       fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length })),
     );
     const run = (given: FolderRetention, [a, b]: PolicyBackup[][], now: number) => {
       assert.deepEqual(kept(given, a ?? [], now), kept(given, b ?? [], now));
     };
-    fc.assert(fc.property(policies, shuffled, moments, run), RUNS);
+    await fc.assert(fc.property(policies, shuffled, moments, run), RUNS);
   });
 
-  it('never deletes a backup because another one is pinned', () => {
+  it('never deletes a backup because another one is pinned', async () => {
     const run = (given: FolderRetention, all: PolicyBackup[], now: number, which: number) => {
       const pinned = all.map((one, at) => (at === which ? { ...one, pinned: true } : one));
       assertWithin(kept(given, all, now), kept(given, pinned, now));
     };
-    fc.assert(fc.property(policies, backups, moments, fc.nat({ max: 23 }), run), RUNS);
+    await fc.assert(fc.property(policies, backups, moments, fc.nat({ max: 23 }), run), RUNS);
   });
 
-  it('never deletes more with a higher count, or without a limit for manual backups', () => {
+  it('never deletes more with a higher count, or without a limit for manual backups', async () => {
     const run = (given: FolderRetention, all: PolicyBackup[], now: number, more: number) => {
       const { schedules, manualCount, maxBackups } = given;
       const greater = [
@@ -97,10 +97,13 @@ describe('Retention: the decision for random backups and policies', () => {
         assertWithin(kept(before, all, now), kept(after, all, now));
       });
     };
-    fc.assert(fc.property(policies, backups, moments, fc.integer({ min: 1, max: 4 }), run), RUNS);
+    await fc.assert(
+      fc.property(policies, backups, moments, fc.integer({ min: 1, max: 4 }), run),
+      RUNS,
+    );
   });
 
-  it('always keeps the newest restorable backup and the last restored one', () => {
+  it('always keeps the newest restorable backup and the last restored one', async () => {
     const run = (given: FolderRetention, all: PolicyBackup[], now: number) => {
       const left = kept(given, all, now);
       assert.equal(left.size === 0, all.length === 0);
@@ -119,10 +122,10 @@ describe('Retention: the decision for random backups and policies', () => {
       const last = all.find((one) => one.restored === Math.max(...restored));
       assert.ok(last === undefined || left.has(last.id));
     };
-    fc.assert(fc.property(policies, backups, moments, run), RUNS);
+    await fc.assert(fc.property(policies, backups, moments, run), RUNS);
   });
 
-  it('never deletes a complete manual backup because of partial, safety or scheduled ones', () => {
+  it('never deletes a complete manual backup because of partial, safety or scheduled ones', async () => {
     const others = intactBackups.map((all) =>
       all.map((one, at) => {
         const kinds = [{ part: true as const }, { safety: true as const }, { scheduled: true }];
@@ -147,10 +150,10 @@ describe('Retention: the decision for random backups and policies', () => {
       for (const { id } of guarded) left.delete(id);
       assertWithin(left, after);
     };
-    fc.assert(fc.property(policies, intactBackups, others, moments, run), RUNS);
+    await fc.assert(fc.property(policies, intactBackups, others, moments, run), RUNS);
   });
 
-  it('keeps damaged, missing and future backups, which do not affect the others', () => {
+  it('keeps damaged, missing and future backups, which do not affect the others', async () => {
     const run = (given: FolderRetention, all: PolicyBackup[], now: number, which: number) => {
       const others = all.filter((_, at) => at !== which);
       const one = all[which];
@@ -167,10 +170,10 @@ describe('Retention: the decision for random backups and policies', () => {
         assert.deepEqual(kept(given, [...others, aside], now), new Set([...left, one.id]));
       }
     };
-    fc.assert(fc.property(policies, backups, moments, fc.nat({ max: 23 }), run), RUNS);
+    await fc.assert(fc.property(policies, backups, moments, fc.nat({ max: 23 }), run), RUNS);
   });
 
-  it('deletes no kept backup only because the clock is set back or forward', () => {
+  it('deletes no kept backup only because the clock is set back or forward', async () => {
     const run = (given: FolderRetention, all: PolicyBackup[], now: number, hours: number) => {
       const past = all.filter(({ created }) => created <= now);
       const left = past.filter(({ id }) => kept(given, past, now).has(id));
@@ -179,6 +182,6 @@ describe('Retention: the decision for random backups and policies', () => {
       assert.deepEqual(kept(given, left, now - Math.abs(hours) * 3_600_000), ids, 'back');
     };
     const hours = fc.integer({ min: 1, max: 24 * 400 });
-    fc.assert(fc.property(policies, intactBackups, moments, hours, run), RUNS);
+    await fc.assert(fc.property(policies, intactBackups, moments, hours, run), RUNS);
   });
 });

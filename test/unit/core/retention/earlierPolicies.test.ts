@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { scheduledLabel } from '../../../../src/core/backups/hostedPolicy';
 import { platformBackupsOf } from '../../../../src/core/backups/platformBackups';
 import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
@@ -86,7 +86,7 @@ function deletedInFolder(policy: FolderRetention, files: PolicyBackup[], now: nu
 
 describe('Retention: a policy of an earlier release', () => {
   for (const { id: mode, hosted } of MODES) {
-    it(`deletes the same backups ${hosted ? 'on a platform' : 'in the backup folder'}, and none elsewhere`, () => {
+    it(`deletes the same backups ${hosted ? 'on a platform' : 'in the backup folder'}, and none elsewhere`, async () => {
       let deletions = 0;
       const property = fc.property(
         policies,
@@ -110,7 +110,7 @@ describe('Retention: a policy of an earlier release', () => {
           deletions += expected.length;
         },
       );
-      fc.assert(property, { numRuns: 1000 });
+      await fc.assert(property, { numRuns: 1000 });
       assert.ok(deletions > 20, `only ${deletions} deletions were compared`);
     });
   }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   forecastBackups,
   keepReasonsAt,
@@ -158,7 +158,7 @@ describe('the forecast of backups', () => {
     ]);
   });
 
-  it('matches a simple reference model', () => {
+  it('matches a simple reference model', async () => {
     const time = fc.integer({ min: Date.parse('2026-01-01'), max: Date.parse('2026-12-31') });
     const schedule = fc.record({
       interval: fc
@@ -182,7 +182,7 @@ describe('the forecast of backups', () => {
       }),
       { maxLength: 12, selector: ({ made }) => made },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         policy,
         backups,
@@ -210,9 +210,9 @@ describe('the forecast of backups', () => {
     // The reference model is slow, especially on a busy machine.
   }).timeout(60_000);
 
-  it('keeps the newest backup, respects the limit, and keeps no fewer with a higher count', () => {
+  it('keeps the newest backup, respects the limit, and keeps no fewer with a higher count', async () => {
     const count = fc.integer({ min: 1, max: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         count,
         count,

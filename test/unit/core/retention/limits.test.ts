@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { forecastBackups, backupsPresentAt } from '../../../../src/core/retention/forecast';
 import { displacedByNewBackup } from '../../../../src/core/retention/limits';
 
@@ -37,9 +37,9 @@ describe('Retention: a new manual backup', () => {
     assert.equal(first?.backup.id, 'b');
   });
 
-  it('displaces the same backups as the forecast deletes', () => {
+  it('displaces the same backups as the forecast deletes', async () => {
     const backup = fc.record({ hours: fc.integer({ min: 1, max: 500 }), automated: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(backup, { maxLength: 12, selector: ({ hours }) => hours }),
         fc.option(fc.integer({ min: 1, max: 6 }), { nil: undefined }),

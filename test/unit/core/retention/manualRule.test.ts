@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import { newestRestorable } from '../../../../src/core/backups/restorable';
 import type { FolderRetention } from '../../../../src/core/config/policy';
@@ -98,7 +98,7 @@ describe('Retention: keepManual', () => {
     assert.deepEqual(policyStatusOf(policy, '', all, inDays(30)).lines, []);
   });
 
-  it('never deletes the newest good backup or a pinned one, and nothing more in a second prune', () => {
+  it('never deletes the newest good backup or a pinned one, and nothing more in a second prune', async () => {
     const limits = fc.constantFrom(1, 2, '1s', '1w', '1y');
     const property = fc.property(
       policies,
@@ -115,6 +115,6 @@ describe('Retention: keepManual', () => {
         assert.ok(decideRetention(policy, kept, now).decisions.every(({ keep }) => keep));
       },
     );
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 });

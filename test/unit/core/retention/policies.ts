@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import type { FolderRetention } from '../../../../src/core/config/policy';
 

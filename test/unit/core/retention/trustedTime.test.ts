@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import type { FolderRetention } from '../../../../src/core/config/policy';
 import type { RunTimes } from '../../../../src/core/ports/backupFolder';
@@ -160,7 +160,7 @@ describe('Retention: the time that deleting trusts', () => {
     { minLength: 1, maxLength: 30, size: 'max' },
   );
 
-  it('decides exactly as the clock alone does, as long as the time does not jump', () => {
+  it('decides exactly as the clock alone does, as long as the time does not jump', async () => {
     let deletions = 0;
     const property = fc.property(anyPolicy, runs, (policy, steps) => {
       const folder = new Folder(policy);
@@ -174,11 +174,11 @@ describe('Retention: the time that deleting trusts', () => {
         deletions += deleted.length;
       }
     });
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
     assert.ok(deletions > 200);
   });
 
-  it('deletes nothing by age in a run whose clock is years off, whatever the policy', () => {
+  it('deletes nothing by age in a run whose clock is years off, whatever the policy', async () => {
     const years = fc.constantFrom(-30, -1, 20, 50);
     const property = fc.property(anyPolicy, runs, years, (given, steps, offset) => {
       const folder = new Folder({ ...given, keepManual: '2w' });
@@ -190,6 +190,6 @@ describe('Retention: the time that deleting trusts', () => {
       folder.backUp(day + offset * 365, 'wrong');
       assert.deepEqual(folder.prune(day + offset * 365).deleted, []);
     });
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 });

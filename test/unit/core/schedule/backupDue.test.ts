@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import { backupDueOf } from '../../../../src/core/schedule/backupDue';
 import type { ScheduleSettings } from '../../../../src/core/schedule/scheduledTimes';
@@ -152,7 +152,7 @@ describe('a scheduled backup in a time zone', () => {
     assert.deepEqual(moments(of, '2026-03-28T12:10:00Z', 1), ['2026-03-28T13:00']);
   });
 
-  it('has its last due time before now and its next after now, in any zone', () => {
+  it('has its last due time before now and its next after now, in any zone', async () => {
     const zones = [
       'UTC',
       'Europe/Berlin',
@@ -160,7 +160,7 @@ describe('a scheduled backup in a time zone', () => {
       'Asia/Kolkata',
       'Australia/Lord_Howe',
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.date({ min: new Date('1990-01-01'), max: new Date('2060-01-01'), noInvalidDate: true }),
         fc.constantFrom(...zones),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   addInterval,
   bucketOf,
@@ -47,7 +47,7 @@ describe('an interval of a schedule', () => {
     }
   });
 
-  it('has no reported problem exactly if it can be parsed', () => {
+  it('has no reported problem exactly if it can be parsed', async () => {
     const near = fc.oneof(
       fc.string(),
       fc.stringMatching(/^\d{0,5}[hdwMymsDHWY ]?$/),
@@ -55,7 +55,7 @@ describe('an interval of a schedule', () => {
         .tuple(fc.integer({ min: -2, max: 12000 }), fc.constantFrom('h', 'd', 'w', 'M', 'y'))
         .map(([n, u]) => `${n}${u}`),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(near, (text) => {
         assert.equal(intervalProblem(text) === undefined, parseInterval(text) !== undefined);
       }),
@@ -99,7 +99,7 @@ describe('an interval of a schedule', () => {
     assert.equal(later('2026-12-28T00:00:00Z', '1w'), '2027-01-04T00:00:00Z');
   });
 
-  it('always moves a time into the next calendar interval when it is added', () => {
+  it('always moves a time into the next calendar interval when it is added', async () => {
     const unit = fc.constantFrom<IntervalUnit>('h', 'd', 'w', 'M', 'y');
     const number = fc.integer({ min: 1, max: 40 });
     const date = fc.date({
@@ -107,7 +107,7 @@ describe('an interval of a schedule', () => {
       max: new Date('2150-01-01'),
       noInvalidDate: true,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(date, unit, number, fc.integer({ min: 0, max: 60 }), (from, u, n, times) => {
         const rhythm = { number: n, unit: u };
         const first = bucketOf(from.getTime(), rhythm);

@@ -113,12 +113,15 @@ describe('A time in words, around clock changes and on a machine in any zone', (
     .integer({ min: 0, max: 24 * 60 - 1 })
     .map((minutes) => new Date(minutes * MINUTE).toISOString().slice(11, 16));
 
-  function check<T>(values: fc.Arbitrary<T>, test: (value: T, zone: string, now: number) => void) {
+  async function check<T>(
+    values: fc.Arbitrary<T>,
+    test: (value: T, zone: string, now: number) => void,
+  ) {
     const property = fc.property(values, zones, zones, nows, (value, machine, zone, now) => {
       process.env['TZ'] = machine;
       test(value, zone, now);
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   }
 
   const dateOf = (time: number, zone: string, daysBefore: number) =>
@@ -126,8 +129,8 @@ describe('A time in words, around clock changes and on a machine in any zone', (
       .toISOString()
       .slice(0, 10);
 
-  it('counts the hours that have passed', () => {
-    check(fc.integer({ min: 1, max: 72 }), (hours, zone, now) => {
+  it('counts the hours that have passed', async () => {
+    await check(fc.integer({ min: 1, max: 72 }), (hours, zone, now) => {
       assert.equal(read(`${hours} hours ago`, zone, now).time, now - hours * HOUR);
     });
   });
@@ -138,23 +141,23 @@ describe('A time in words, around clock changes and on a machine in any zone', (
     assert.equal(read('2 hours ago', 'UTC', now).time, now - 2 * HOUR);
   });
 
-  it('means the same as the date of yesterday', () => {
-    check(fc.option(clocks, { nil: '' }), (clock, zone, now) => {
+  it('means the same as the date of yesterday', async () => {
+    await check(fc.option(clocks, { nil: '' }), (clock, zone, now) => {
       const dated = read(`${dateOf(now, zone, 1)} ${clock}`, zone, now);
       assert.deepEqual(read(`yesterday ${clock}`, zone, now), dated);
     });
   });
 
-  it('is today if that time has passed, and else yesterday', () => {
-    check(clocks, (clock, zone, now) => {
+  it('is today if that time has passed, and else yesterday', async () => {
+    await check(clocks, (clock, zone, now) => {
       const today = parsePastTime(`${dateOf(now, zone, 0)} ${clock}`, zone, new Date(now));
       const dated = 'time' in today ? today : read(`${dateOf(now, zone, 1)} ${clock}`, zone, now);
       assert.deepEqual(read(clock, zone, now), dated);
     });
   });
 
-  it('is the time that the editor has printed', () => {
-    check(fc.integer({ min: 0, max: 3 * 24 * 60 }), (minutes, zone, now) => {
+  it('is the time that the editor has printed', async () => {
+    await check(fc.integer({ min: 0, max: 3 * 24 * 60 }), (minutes, zone, now) => {
       const time = now - minutes * MINUTE;
       assert.equal(read(fullTimeText(time), zone, now).time, time);
       const short = read(timeText(time, new Date(now)), process.env['TZ'], now);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   bucketOf,
   type Interval,
@@ -77,7 +77,7 @@ describe('the calendar of a time zone', () => {
     assert.equal(next('2026-11-22T12:40:30Z', '30s', 'Asia/Kolkata'), '2026-11-22T12:41:00Z');
   });
 
-  it('has no gaps between intervals, and agrees with Intl about local time', () => {
+  it('has no gaps between intervals, and agrees with Intl about local time', async () => {
     const rhythms = fc
       .tuple(fc.integer({ min: 1, max: 5 }), fc.constantFrom('s', 'm', 'h', 'd', 'w', 'M', 'y'))
       .map(([number, unit]) => interval(`${number}${unit}`));
@@ -99,7 +99,9 @@ describe('the calendar of a time zone', () => {
       const wall = toWallTime(time, zone);
       assert.ok(wall === shown || (wall > shown && wall - shown <= 3_600_000), written);
     };
-    fc.assert(fc.property(moments, rhythms, fc.constantFrom(...ZONES), run), { numRuns: 500 });
+    await fc.assert(fc.property(moments, rhythms, fc.constantFrom(...ZONES), run), {
+      numRuns: 500,
+    });
   });
 
   it('refuses an unknown time zone', () => {

@@ -28,33 +28,29 @@ describe('A snapshot of etcd', () => {
         assert.deepEqual(await listingOf(file, size), keys);
   });
 
-  it('is refused with any changed byte, or cut anywhere but before its hash', () =>
-    fc.assert(
-      fc.asyncProperty(
-        fc.nat(bytes.length - 1),
-        fc.integer({ min: 1, max: 255 }),
-        async (at, bits) => {
-          await assert.rejects(listingOf(flipped(bytes, at, bits)), REFUSED);
-          if (at !== bytes.length - 32)
-            await assert.rejects(listingOf(bytes.subarray(0, at)), REFUSED);
-        },
-      ),
+  it('is refused with any changed byte, or cut anywhere but before its hash', async () =>
+    await fc.assert(
+      fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), async (at, bits) => {
+        await assert.rejects(listingOf(flipped(bytes, at, bits)), REFUSED);
+        if (at !== bytes.length - 32)
+          await assert.rejects(listingOf(bytes.subarray(0, at)), REFUSED);
+      }),
       runs,
     ));
 
   it('is refused in a zip archive that is cut', () => {
     const zip = zipped(bytes);
     return fc.assert(
-      fc.asyncProperty(fc.nat(zip.length - 1), (at) =>
+      fc.property(fc.nat(zip.length - 1), (at) =>
         assert.rejects(listingOf(zip.subarray(0, at), 500), REFUSED),
       ),
       runs,
     );
   });
 
-  it('without a hash is read or refused with a message, whatever its pages claim', () =>
-    fc.assert(
-      fc.asyncProperty(
+  it('without a hash is read or refused with a message, whatever its pages claim', async () =>
+    await fc.assert(
+      fc.property(
         fc.array(
           fc.tuple(fc.integer({ min: 2, max: (bytes.length >> 12) - 1 }), fc.nat(80), fc.nat(255)),
         ),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isCovered } from '../../../../src/core/contents/compare';
 import { coverageOf, isSelected } from '../../../../src/systems/kubernetes/archive/selection';
 import { type ObjectRef, pathOf } from '../../../../src/systems/kubernetes/objects/paths';
@@ -12,7 +12,7 @@ const REFS = NAMESPACES.flatMap((name): ObjectRef[] => [
 ]);
 
 describe('The coverage of a Kubernetes backup', () => {
-  it('is what is selected, without the gaps', () => {
+  it('is what is selected, without the gaps', async () => {
     const some = <T>(values: T[]) => fc.subarray(values, { maxLength: 2 });
     const filter = (...names: string[]) =>
       fc.record({ include: some(names), exclude: some(names) }, { requiredKeys: ['exclude'] });
@@ -53,6 +53,6 @@ describe('The coverage of a Kubernetes backup', () => {
         );
       }
     });
-    fc.assert(agrees, { numRuns: 500 });
+    await fc.assert(agrees, { numRuns: 500 });
   });
 });

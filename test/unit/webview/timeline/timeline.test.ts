@@ -29,7 +29,7 @@ describe('the axis of a timeline', () => {
     assert.deepEqual(texts(366).slice(0, 2), ['2026', 'Mar']);
   });
 
-  it('has labels that are apart and inside, for any range and width', () => {
+  it('has labels that are apart and inside, for any range and width', async () => {
     const minutes = fc.integer({ min: 10, max: 5_000_000 });
     const property = fc.property(minutes, fc.integer({ min: 240, max: 1400 }), (length, width) => {
       const xs = ticksOf(lastDays(length / 1440, width)).map(({ x }) => x);
@@ -38,7 +38,7 @@ describe('the axis of a timeline', () => {
         xs.join(),
       );
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });
 

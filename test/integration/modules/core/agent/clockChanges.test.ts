@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { sampleOf } from '../../../../support/random/rounds';
 import { backupDueOf } from '../../../../../src/core/schedule/backupDue';
 import { MockAgentWorld, failure } from '../../../../unit/core/agent/mockAgent';
@@ -54,7 +54,7 @@ const steps = fc.array(
 describe('the agent with random clock changes', () => {
   it('makes exactly one backup for each scheduled time while it runs', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         interval,
         jitter,
         fc.integer({ min: 0, max: 9 * MINUTE }),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { addresseeOf } from '../../../../../src/core/agent/addressee';
 import type { EventKind } from '../../../../../src/core/config/hooks';
 import type { PolicyConfig } from '../../../../../src/core/config/policy';
@@ -100,7 +100,7 @@ describe('open problems', () => {
         minLength: 4,
         maxLength: 8,
       });
-      const property = fc.asyncProperty(hours, async (steps) => {
+      const property = fc.property(hours, async (steps) => {
         const expected = steps.flatMap(({ isBroken }, at) =>
           isBroken === (steps[at - 1]?.isBroken ?? false) ? [] : isBroken ? kind : 'recovered',
         );

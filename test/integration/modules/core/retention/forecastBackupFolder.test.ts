@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PolicyBackup } from '../../../../../src/core/backups/policyBackup';
 import { decideRetention } from '../../../../../src/core/retention/decide';
 import type { FolderRetention } from '../../../../../src/core/config/policy';
@@ -61,9 +61,9 @@ const idsAt = (all: readonly FolderForecastBackup[], time: number) =>
     .sort();
 
 describe('Retention: the forecast for a backup folder', () => {
-  it('matches making each due backup and pruning after each', () => {
+  it('matches making each due backup and pruning after each', async () => {
     // All backups have the same size, because a forecast assumes that nothing blocks pruning.
-    const given = backups.map((all) =>
+    const given = backups.map((all): PolicyBackup[] =>
       all.map((one) => ({
         ...one,
         bytes: 100,
@@ -128,7 +128,7 @@ describe('Retention: the forecast for a backup folder', () => {
       backup('2026-01-01T00:00:00Z'),
     ];
     const once = { schedules: [{ interval: '1y', count: 1 }], maxBackups: 1 };
-    fc.assert(
+    await fc.assert(
       fc.property(policies, given, moments, fc.integer({ min: 0, max: 40 }), rhythms, run),
       { numRuns: 300, examples: [[once, madeRoom, Date.parse('2026-10-25'), 1, {}]] },
     );

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { countJsonItems } from '../../../../../src/systems/consul/api/client';
 
 function inPieces(text: string, size: number): Readable {
@@ -12,9 +12,9 @@ function inPieces(text: string, size: number): Readable {
 }
 
 describe('counting the items of a streamed JSON list', () => {
-  it('agrees with JSON.parse, however the bytes are split', () =>
-    fc.assert(
-      fc.asyncProperty(
+  it('agrees with JSON.parse, however the bytes are split', async () =>
+    await fc.assert(
+      fc.property(
         fc.oneof(fc.array(fc.jsonValue()), fc.dictionary(fc.string(), fc.jsonValue())),
         fc.integer({ min: 1, max: 50 }),
         fc.boolean(),
@@ -26,9 +26,9 @@ describe('counting the items of a streamed JSON list', () => {
       { numRuns: 300 },
     ));
 
-  it('never counts a list that ends early', () =>
-    fc.assert(
-      fc.asyncProperty(fc.array(fc.jsonValue(), { minLength: 1 }), fc.nat(), async (value, at) => {
+  it('never counts a list that ends early', async () =>
+    await fc.assert(
+      fc.property(fc.array(fc.jsonValue(), { minLength: 1 }), fc.nat(), async (value, at) => {
         const text = Buffer.from(JSON.stringify(value));
         const cut = Readable.from([text.subarray(0, at % text.length)]);
         assert.equal(await countJsonItems(cut), undefined);

@@ -30,7 +30,7 @@ describe('the records of a Consul snapshot', () => {
     );
     const value = fc.uint8Array({ maxLength: 300, size: 'max' });
     const keys = fc.array(fc.tuple(name, value, fc.constantFrom(0n, 7n)), { maxLength: 30 });
-    const property = fc.asyncProperty(keys, fc.constantFrom('old', 'new'), assertReadsKeys);
+    const property = fc.property(keys, fc.constantFrom('old', 'new'), assertReadsKeys);
     await fc.assert(property, { numRuns: 30 });
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isClusterBackupError } from '../../../../../src/core/errors';
 import {
   walkSwarmArchive,
@@ -119,7 +119,7 @@ describe('the volume contents of a swarm backup', () => {
     const cluster = await smallCluster();
     const archive = await swarmArchive(cluster);
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: 5000 }), async (chunk) => {
+      fc.property(fc.integer({ min: 1, max: 5000 }), async (chunk) => {
         const { got, ended, code, message } = await walk(archive, chunk);
         assert.equal(code, undefined, message);
         assert.deepEqual(ended, ['volumes/node1/data', 'volumes/node1/empty']);

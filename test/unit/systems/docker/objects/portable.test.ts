@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { JsonObject } from '../../../../../src/systems/shared/jsonValues';
 import type { Definition } from '../../../../../src/systems/docker/archive/layout';
 import {
@@ -209,18 +209,25 @@ describe('a portable definition', () => {
     assert.deepEqual(differingPaths(big(4n), big(4)), []);
   });
 
-  it('does not depend on the order of keys, and is unchanged when converted again', () => {
-    fc.assert(
-      fc.property(fc.infiniteStream(fc.nat()), fc.nat(definitions.length - 1), (seeds, index) => {
-        const one = definitions[index] as Definition;
-        const first = portable(one, names);
-        const value = shuffled(one.value, () => seeds.next().value) as Record<string, unknown>;
-        assert.equal(portableText(portable({ ...one, value }, names)), portableText(first));
-        const wrapped = ['network', 'volume'].includes(one.kind)
-          ? first.body
-          : { Spec: first.body };
-        assert.deepEqual(portable({ ...one, value: wrapped }, names).body, first.body);
-      }),
+  it('does not depend on the order of keys, and is unchanged when converted again', async () => {
+    await fc.assert(
+      fc.property(
+        fc.iterator(fc.nat(), { minLength: Infinity }),
+        fc.nat(definitions.length - 1),
+        (seeds, index) => {
+          const one = definitions[index] as Definition;
+          const first = portable(one, names);
+          const value = shuffled(one.value, () => seeds.next().value ?? 0) as Record<
+            string,
+            unknown
+          >;
+          assert.equal(portableText(portable({ ...one, value }, names)), portableText(first));
+          const wrapped = ['network', 'volume'].includes(one.kind)
+            ? first.body
+            : { Spec: first.body };
+          assert.deepEqual(portable({ ...one, value: wrapped }, names).body, first.body);
+        },
+      ),
     );
   });
 });

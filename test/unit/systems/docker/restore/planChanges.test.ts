@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { askedValueOf } from '../../../../../src/core/model/changeGuards';
 import type { RestoreChoices } from '../../../../../src/core/model/model';
 import { lostDataNotices } from '../../../../../src/systems/docker/swarm/restore/lostData';
@@ -70,7 +70,7 @@ describe('the plan of a swarm restore', () => {
     assert.equal(changes[4]?.bytes, 2048);
   });
 
-  it('changes nothing on the same cluster, whatever the definitions are', () => {
+  it('changes nothing on the same cluster, whatever the definitions are', async () => {
     const name = fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/);
     const names = fc.uniqueArray(name, { maxLength: 5 });
     const clusters = fc
@@ -92,7 +92,7 @@ describe('the plan of a swarm restore', () => {
           }),
         ),
       }));
-    fc.assert(
+    await fc.assert(
       fc.property(clusters, fc.constantFrom('skip', 'replace', 'rename'), (lists, conflict) => {
         const source = sourceWith(lists);
         const contents = new Map(source.definitions.map(({ id }) => [id, 'same'] as const));

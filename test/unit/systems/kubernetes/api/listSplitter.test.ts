@@ -6,8 +6,8 @@ const text = fc.string({ unit: fc.constantFrom('"', '\\', '{', '}', '[', ']', ',
 const item = fc.dictionary(text, fc.oneof(text, fc.array(text), fc.jsonValue({ maxDepth: 2 })));
 
 describe('ListSplitter', () => {
-  it('returns the bytes of each item and the rest of the list, however they arrive', () => {
-    fc.assert(
+  it('returns the bytes of each item and the rest of the list, however they arrive', async () => {
+    await fc.assert(
       fc.property(
         fc.array(item),
         item,

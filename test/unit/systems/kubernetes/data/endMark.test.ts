@@ -19,8 +19,8 @@ function read(text: string, chunkSizes: number[]) {
 }
 
 describe('EndMark', () => {
-  it('returns exactly the output and the exit code, however they arrive', () => {
-    fc.assert(
+  it('returns exactly the output and the exit code, however they arrive', async () => {
+    await fc.assert(
       fc.property(output, fc.nat(255), output, sizes, (text, code, later, chunkSizes) => {
         const sent = text + MARK + String(code).padStart(3, '0') + later;
         assert.deepEqual(read(sent, chunkSizes), { text, code });
@@ -28,8 +28,8 @@ describe('EndMark', () => {
     );
   });
 
-  it('has no exit code if any of the end is lost', () => {
-    fc.assert(
+  it('has no exit code if any of the end is lost', async () => {
+    await fc.assert(
       fc.property(output, fc.nat(10), sizes, (text, lost, chunkSizes) => {
         assert.equal(read(`${text}${MARK}000`.slice(0, -1 - lost), chunkSizes).code, undefined);
       }),

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse } from 'yaml';
 import { toYaml } from '../../../../../src/systems/kubernetes/objects/yaml';
 import type { Json } from '../../../../../src/systems/shared/jsonValues';
@@ -16,7 +16,7 @@ describe('The YAML of a Kubernetes object', () => {
     );
   });
 
-  it('is read as the same value by YAML 1.1 and 1.2', () => {
+  it('is read as the same value by YAML 1.1 and 1.2', async () => {
     const parts = [
       '\n',
       '\n',
@@ -52,6 +52,6 @@ describe('The YAML of a Kubernetes object', () => {
       for (const version of ['1.1', '1.2'] as const)
         assert.deepEqual(parse(toYaml({ spec }), { version }), { spec });
     };
-    fc.assert(fc.property(value, roundTrip), { numRuns: 1000 });
+    await fc.assert(fc.property(value, roundTrip), { numRuns: 1000 });
   });
 });

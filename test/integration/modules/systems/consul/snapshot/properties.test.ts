@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { membersOf, snapOf, tarOf } from '../../../../../support/snapshots/archives';
 import type { Value } from '../../../../../support/snapshots/msgpack';
 import { read } from '../../../../../support/snapshots/reading';
@@ -32,7 +32,7 @@ describe('the checker with random snapshots', () => {
   it('counts every record with all its bytes', async () => {
     const dialect = fc.constantFrom('old' as const, 'new' as const);
     await fc.assert(
-      fc.asyncProperty(fc.array(record, { maxLength: 30 }), dialect, async (records, form) => {
+      fc.property(fc.array(record, { maxLength: 30 }), dialect, async (records, form) => {
         const state = stateBin(records, form);
         const { report, code, message } = await read(await snapOf(state));
         assert.equal(code, undefined, message);
@@ -57,7 +57,7 @@ describe('the checker with random snapshots', () => {
     const whole = await read(stored, [stored.length]);
     assert.ok(whole.report);
     await fc.assert(
-      fc.asyncProperty(pieceSizes, async (sizes) => {
+      fc.property(pieceSizes, async (sizes) => {
         const { report } = await read(stored, sizes);
         assert.deepEqual(report, whole.report);
       }),
@@ -74,7 +74,7 @@ describe('the checker with random snapshots', () => {
       sizes: pieceSizes,
     });
     await fc.assert(
-      fc.asyncProperty(change, async ({ at, to, sizes }) => {
+      fc.property(change, async ({ at, to, sizes }) => {
         const changed = Buffer.from(snap);
         changed[at] = to;
         const { report } = await read(changed, sizes);
@@ -92,7 +92,7 @@ describe('the checker with random snapshots', () => {
       put: fc.uint8Array({ maxLength: 40 }),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 4 }), async (changes) => {
+      fc.property(fc.array(change, { minLength: 1, maxLength: 4 }), async (changes) => {
         let bytes = state;
         for (const { at, drop, put } of changes) {
           bytes = Buffer.concat([bytes.subarray(0, at), put, bytes.subarray(at + drop)]);

@@ -42,8 +42,8 @@ describe('Reading a Kubernetes backup', function () {
   });
 
   /** The first bytes, which identify the format, the last ones, and a sample of the others. */
-  function positions(file: Buffer): number[] {
-    const sample = fc.sample(fc.nat(file.length - 1), 60);
+  async function positions(file: Buffer): Promise<number[]> {
+    const sample = await fc.sample(fc.nat(file.length - 1), { numRuns: 60 });
     const isAll = process.env['CLUSTER_BACKUP_TEST_CRASHES'] === 'all';
     return [...file.keys()].filter(
       (at) => at < (isAll ? 2000 : 150) || at > file.length - 10 || sample.includes(at),
@@ -73,7 +73,7 @@ describe('Reading a Kubernetes backup', function () {
     const data = new SeededRandom(firstSeed()).bytes(20_000).toString('base64');
     const large = await kubernetesArchive([objectOf('ConfigMap', 'shop/large', { data })]);
     const wrong: string[] = [];
-    for (const at of positions(large)) {
+    for (const at of await positions(large)) {
       const bytes = Buffer.from(large);
       bytes.writeUInt8(bytes.readUInt8(at) ^ 0xff, at);
       const outcome = await outcomeOf(bytes);
@@ -85,7 +85,7 @@ describe('Reading a Kubernetes backup', function () {
   });
 
   it('takes a cut for damage', async () => {
-    for (const at of positions(stored))
+    for (const at of await positions(stored))
       assert.match(await outcomeOf(stored.subarray(0, at)), DAMAGE, `at ${at}`);
   });
 

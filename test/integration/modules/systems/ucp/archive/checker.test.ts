@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { detectFileKind, formatById, formatOfFile } from '../../../../../../src/systems/formats';
 import * as allFormats from '../../../../../../src/systems/formats';
 import { UcpChecker } from '../../../../../../src/systems/ucp/archive/checker';
@@ -177,7 +177,7 @@ describe('the checker of a UCP or MKE backup', () => {
   it('does not depend on how the bytes are split', async () => {
     const { report } = await checkUcpArchive(archive);
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: 5000 }), async (size) => {
+      fc.property(fc.integer({ min: 1, max: 5000 }), async (size) => {
         assert.deepEqual((await checkUcpArchive(archive, size)).report, report);
       }),
       { numRuns: 40 },
@@ -221,7 +221,7 @@ describe('the checker of a UCP or MKE backup', () => {
 
   it('detects a damaged header', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(ucpMembers().length - 1), fc.nat(156), async (member, byte) => {
+      fc.property(fc.nat(ucpMembers().length - 1), fc.nat(156), async (member, byte) => {
         const bad = Buffer.from(archive);
         let at = 0;
         for (const { content = '' } of ucpMembers().slice(0, member)) {

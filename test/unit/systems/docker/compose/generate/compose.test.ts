@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse } from 'yaml';
 import { composeOf } from '../../../../../../src/systems/docker/compose/generate/stack';
 import {
@@ -210,7 +210,7 @@ describe('a stack as a Compose file', () => {
     ]);
   });
 
-  it('reads back as the same texts under YAML 1.1 and 1.2, dollar signs doubled', () => {
+  it('reads back as the same texts under YAML 1.1 and 1.2, dollar signs doubled', async () => {
     const words = fc.constantFrom(
       'no',
       'y',
@@ -227,7 +227,7 @@ describe('a stack as a Compose file', () => {
       '',
     );
     const text = fc.oneof(words, fc.string({ unit: 'grapheme' })).filter((one) => one !== '<<');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(text, text), (map) => {
         const expected = Object.fromEntries(
           Object.entries(map).map(([key, value]) => [key, value.replaceAll('$', '$$$$')]),

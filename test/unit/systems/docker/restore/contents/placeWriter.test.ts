@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { extract, type Header } from 'tar-stream';
 import { TarReader } from '../../../../../../src/archives/tar/tarReader';
 import { tarWith } from '../../../../../support/snapshots/swarm';
@@ -100,7 +100,7 @@ describe('moving a tar from ./ to v/', () => {
     ]);
     const whole = await moved(tar, tar.length);
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: 1500 }), async (size) => {
+      fc.property(fc.integer({ min: 1, max: 1500 }), async (size) => {
         assert.ok((await moved(tar, size)).equals(whole));
       }),
       { numRuns: 50 },

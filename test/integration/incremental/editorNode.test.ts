@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { ensureNewestNode } from '../../programs/tools/newestNode';
+import { ensureCodeServer } from '../../programs/editor/codeServer';
 import { CLI, CliWorkspace } from '../cli/support/cliWorkspace';
 import { PASSPHRASE } from '../swarm/support/swarmFixture';
 import { IncrementalSite } from './support/incrementalSite';
 
-describe('The command line on Node.js 24', () => {
+describe('The command line on the editor’s Node.js', () => {
   let site: IncrementalSite;
   before(async () => (site = await IncrementalSite.make()));
   after(() => site.remove());
 
   for (const incremental of [false, true]) {
     it(`restores a lost volume from an encrypted backup ${incremental ? 'that is incremental' : 'in one file'}`, async () => {
-      const node = await ensureNewestNode();
+      const { node } = await ensureCodeServer();
       const at = new CliWorkspace(site.fixture.folder, { KEY: PASSPHRASE });
       const run = async (...args: string[]) => {
         const { stderr } = await promisify(execFile)(node, [CLI, ...args], {
