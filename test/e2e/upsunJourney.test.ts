@@ -137,6 +137,15 @@ describe('A person with a project on Upsun @repeatable', function () {
     site.upsun.faults.clear();
   });
 
+  it('keeps the state that the failed restore has left', async () => {
+    await workbench.runCommand('Cluster Backup: Refresh');
+    await (await workbench.row(VIEW, /^Restore not finished/)).click();
+    await workbench.customEditorFrame().getByRole('button', { name: 'Keep State…' }).click();
+    await workbench.answerDialog('Keep State');
+    await workbench.notification('has no unfinished restore');
+    await workbench.hideNotifications();
+  });
+
   it('is asked before a rehearsal runs cron jobs, and cancels it', async () => {
     const crons = { invoices: { spec: '*/5 * * * *' } };
     const app = { name: 'app', type: 'php:8.4', mounts: {}, relationships: {}, crons };

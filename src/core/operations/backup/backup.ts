@@ -15,7 +15,7 @@ import {
 } from './passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted } from '../interruptedRuns';
 import { runWithLock, lockIfPossible } from '../optionalWrite';
-import { hasHalfRestoredObjects } from '../restore/unfinishedRecords';
+import { isUnfinished } from '../../model/recordedRestore';
 import { earlierFacts } from './earlierFacts';
 import { isCompared } from '../../protection/nextInventory';
 import { type BackupOptions, toBackupRequest } from './backupRequest';
@@ -154,6 +154,12 @@ async function backUpIntoFolder(
   }
   await deps.repositories?.finish({ made: backup.manifest }, context);
   return backup;
+}
+
+/** Half-restored files and a platform's environments have marks in the cluster instead. */
+async function hasHalfRestoredObjects({ backupFolder, name }: ClusterDependencies) {
+  const records = (await backupFolder.restores?.list(name).catch(() => undefined)) ?? [];
+  return records.some((record) => isUnfinished(record) && record.platform === undefined);
 }
 
 /** Returns the newest backup that was meant to have the whole cluster, and lacks nothing. */

@@ -24,12 +24,6 @@ export async function readRecords({ backupFolder, name }: RecordedCluster) {
   return (await backupFolder.restores?.list(name).catch(() => undefined)) ?? [];
 }
 
-/** Half-restored files and a platform's environments have marks in the cluster instead. */
-export async function hasHalfRestoredObjects(cluster: RecordedCluster): Promise<boolean> {
-  const records = await readRecords(cluster);
-  return records.some((record) => isUnfinished(record) && record.platform === undefined);
-}
-
 /** Whether a later restore may still finish it. */
 export function isOpen(record: ListedRestore): boolean {
   return isUnfinished(record) || record.state === 'inCluster';

@@ -31,8 +31,8 @@ function rowOf(entry: SavedEntry, at: DataPath) {
 
 export function packEntries(entries: readonly SavedEntry[], at: DataPath): Buffer {
   const rows = entries.map((entry) => rowOf(entry, at));
-  // zlib's result is part of a larger buffer.
-  return Buffer.from(deflateRawSync(JSON.stringify(rows), { level: 1 }));
+  // zlib's result is part of a larger buffer, and so would be a copy from Node's pool.
+  return Buffer.from(new Uint8Array(deflateRawSync(JSON.stringify(rows), { level: 1 })).buffer);
 }
 
 export function unpackEntries(packed: Buffer, at: DataPath): SavedEntry[] {
