@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { coreErrors } from '../core/errors';
 
@@ -37,7 +36,7 @@ export async function exitProcess(
  * @throws `core.unexpected`, and the errors of `work`
  */
 export async function unlessAbandoned<T>(work: Promise<T>): Promise<T> {
-  const abandoned = once(process, 'beforeExit').then(() => {
+  const abandoned = new Promise((resolve) => process.once('beforeExit', resolve)).then(() => {
     throw coreErrors.unexpected({ message: 'The command has stopped before its work was done.' });
   });
   return Promise.race([work, abandoned]);

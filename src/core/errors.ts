@@ -394,7 +394,7 @@ export function throwIfCancelled(signal: AbortSignal | undefined): void {
 
 function causeChainText(error: unknown): string {
   const lines: string[] = [];
-  for (let e: unknown = error, depth = 0; e !== undefined && depth < 8; depth++) {
+  for (let e = error, depth = 0; e !== undefined && depth < 8; depth++) {
     lines.push(
       e instanceof Error ? (e.stack ?? e.message) : typeof e === 'string' ? e : JSON.stringify(e),
     );

@@ -1,4 +1,4 @@
 declare const __VERSION__: string;
 
 /** The version in manifests and `--version`. The build inserts it. */
-export const VERSION: string = __VERSION__;
+export const VERSION = __VERSION__;

@@ -33,7 +33,7 @@ export async function runCommand(
   shell: Shell,
   command: readonly string[],
   signal: AbortSignal,
-  input: Readable = Readable.from([]),
+  input = Readable.from([]),
 ): Promise<{ code: number; output: string; errors: string }> {
   const running = await shell({ command, input, signal });
   const chunks: Buffer[] = [];

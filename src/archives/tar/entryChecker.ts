@@ -52,7 +52,7 @@ export class EntryChecker {
   /** @param what for messages: `volumes/node1/data` */
   constructor(
     private readonly what: string,
-    private readonly limits: EntryLimits = DEFAULT_ENTRY_LIMITS,
+    private readonly limits = DEFAULT_ENTRY_LIMITS,
   ) {}
 
   /**

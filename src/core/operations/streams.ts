@@ -73,7 +73,7 @@ export function throttleSource(
   source: StoredSource,
   rate: number,
   signal: AbortSignal,
-  pacer: Pacer = realPacer,
+  pacer = realPacer,
 ): StoredSource {
   return {
     ...source,

@@ -5,7 +5,7 @@ import { posix, win32 } from 'node:path';
  * `\\?\` before long paths, and dots and spaces at the end of a name (Microsoft, "Naming Files, Paths, and
  * Namespaces"). macOS ignores letter case and Unicode normalization (Apple, "APFS Guide: FAQ").
  */
-export function pathKey(path: string, system: NodeJS.Platform = process.platform): string {
+export function pathKey(path: string, system = process.platform): string {
   if (system === 'win32') {
     const plain = path.replace(/^[/\\]{2}\?[/\\](UNC[/\\])?/i, (_, unc) => (unc ? '\\\\' : ''));
     const full = win32.resolve(plain).replace(/(?<=[^\\. ])[. ]+(?=\\|$)/g, '');
@@ -20,11 +20,7 @@ export function samePath(one: string, other: string, system?: NodeJS.Platform): 
 }
 
 /** Whether a path is inside a folder, at any depth. */
-export function isInside(
-  folder: string,
-  path: string,
-  system: NodeJS.Platform = process.platform,
-): boolean {
+export function isInside(folder: string, path: string, system = process.platform): boolean {
   const separator = system === 'win32' ? '\\' : '/';
   const above = pathKey(folder, system);
   return pathKey(path, system).startsWith(above.endsWith(separator) ? above : above + separator);

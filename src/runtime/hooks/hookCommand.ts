@@ -1,4 +1,4 @@
-import type { ChildProcess, ChildProcessByStdio } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { basename, extname, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -51,7 +51,7 @@ export async function runHookCommand(
     // A separate process group, so that its children can be killed too.
     detached: !isWindows,
     windowsHide: true,
-  }) as ChildProcessByStdio<null, Readable, Readable>;
+  });
   const output = forwardLines([child.stdout, child.stderr], (line) =>
     log.info(`${name}: ${redact(line, hook.secrets)}`),
   );

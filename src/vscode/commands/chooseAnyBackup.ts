@@ -82,7 +82,7 @@ export async function pickBackup(
 ): Promise<BackupItem> {
   const { placeHolder, other } = question;
   const note = await listPlatform(services, entry);
-  const items: BackupItem[] = backupItems(services, entry, group, question);
+  const items = backupItems(services, entry, group, question);
   const error = services.hosted.of(entry).error ?? entry.unknown[0]?.error;
   if (other) items.push(other);
   if (items.length === 0 && error) throw fromErrorInfo(error);

@@ -4,7 +4,7 @@ import type { UserFolders } from '../../host/environment/userFolders';
 import { ServerConnection } from '../../servers/serverConnection';
 import type { ServerOperations } from '../../servers/serverOperations';
 import { userAtHost } from '../../host/state/activityOwnerLabel';
-import type { CallOptions, Connection } from '../../servers/workers/caller';
+import type { Connection } from '../../servers/workers/caller';
 import type { Server } from '../../servers/serverList';
 import { withLogPrefix } from '../logPrefix';
 import { ServerSecrets } from '../secrets/serverSecrets';
@@ -40,7 +40,9 @@ export class ServerMachine implements Machine {
     this.memory = new ServerMemory(folders, listed, log);
   }
 
-  readonly call = (async (method: keyof ServerOperations, params: never, options?: CallOptions) =>
+  readonly call = (async (
+    ...[method, params, options]: Parameters<Connection<ServerOperations>['call']>
+  ) =>
     checkedReply(
       this.server,
       method,

@@ -2,7 +2,7 @@ import { type ErrorInfo, isCancellation } from '../../core/errors';
 import { applicableEntries } from '../../core/model/sheet';
 import { defined } from '../../core/util/defined';
 import { GoBack, type Question, type SetupDialog } from '../../flows/dialog';
-import { type OnMachine, THIS_MACHINE } from '../../runtime/cluster/clusterEntry';
+import { THIS_MACHINE } from '../../runtime/cluster/clusterEntry';
 import { unlessDismissed, wasDismissed } from './dismissal';
 import { askFilePath, setupUiFor } from './machineUi';
 import { dialogLines, fitDialog, fitSummaryDialog, MAX_DIALOG_LINES } from './messages/dialog';
@@ -13,11 +13,7 @@ import { progressAsText } from './progressText';
 import { BACK, type Step, type Ui } from './ui';
 
 /** @param title of each quick pick and input box */
-export function editorDialog(
-  plainUi: Ui,
-  title: string,
-  on: OnMachine = THIS_MACHINE,
-): SetupDialog {
+export function editorDialog(plainUi: Ui, title: string, on = THIS_MACHINE): SetupDialog {
   const ui = setupUiFor(plainUi, on);
   const stepOf = (question: Pick<Question<unknown>, 'title' | 'step'>): Step => ({
     title: applicableEntries([title, question.title]).join(': '),

@@ -26,7 +26,7 @@ export class DockerConnections extends ClusterEngines {
     cluster: ConnectedCluster,
     env: Environment,
     state: string,
-    readonly retryDelaysMs: readonly number[] = VOLUME_RETRY_DELAYS_MS,
+    readonly retryDelaysMs = VOLUME_RETRY_DELAYS_MS,
     readonly backupFolder?: string,
     readonly openTempFile?: () => EncryptedTempFile,
   ) {

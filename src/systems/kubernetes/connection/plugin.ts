@@ -1,6 +1,4 @@
-import type { ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';
-import type { Readable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
 import { spawn } from 'cross-spawn';
 import * as z from 'zod';
@@ -88,7 +86,7 @@ async function readOutput(
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
     windowsHide: true,
-  }) as ChildProcessByStdio<null, Readable, Readable>;
+  });
   let messages = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     if (messages.length < MAX_PLUGIN_BYTES) messages += text;

@@ -50,7 +50,7 @@ export function tlsWithEnvironment(
 export async function readTls(
   fields: TlsFields,
   where: string,
-  badFile: ErrorFactory = httpErrors.badCaFile,
+  badFile = httpErrors.badCaFile,
 ): Promise<TlsSettings> {
   const { caFile, caPath, clientCert, clientKey, tlsServerName, insecureSkipVerify } = fields;
   const files = new ConnectionFiles(where, badFile);

@@ -53,7 +53,7 @@ export function openUpsunRetention(upsun: UpsunConnections): HostedRetention {
 export class UpsunRetention implements HostedRetention {
   constructor(
     private readonly upsun: UpsunConnections,
-    private readonly readBack: ReadBack = READ_BACK,
+    private readonly readBack = READ_BACK,
   ) {}
 
   async read(context: RunContext): Promise<RetentionSettings> {
