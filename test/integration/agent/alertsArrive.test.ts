@@ -44,10 +44,10 @@ describe('An alert', function () {
 
   describe('to a mail server with a private CA', () => {
     // It reaches the test's server, but counts as another machine.
-    const HOST = '127.1';
+    const HOST = '0.0.0.0';
     let caFile: string;
     beforeEach(async () => {
-      const authority = await makeAuthority(folder.path, [`DNS:${HOST}`], noLog);
+      const authority = await makeAuthority(folder.path, [`IP:${HOST}`], noLog);
       const { certFile, keyFile } = await authority.issue('mail');
       smtp = await startMailServer({
         cert: await readFile(certFile),

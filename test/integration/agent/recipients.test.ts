@@ -178,8 +178,8 @@ describe('Who is told, with runs as cron starts them', function () {
 
   it('asks for a CA file if the certificate of the mail server is refused', async () => {
     // It reaches the test's server, but counts as another machine.
-    const host = '127.1';
-    const authority = await makeAuthority(folder.path, [`DNS:${host}`], noLog);
+    const host = '0.0.0.0';
+    const authority = await makeAuthority(folder.path, [`IP:${host}`], noLog);
     const { certFile, keyFile } = await authority.issue('mail');
     await smtp.stop();
     smtp = await startMailServer({ cert: await readFile(certFile), key: await readFile(keyFile) });

@@ -141,6 +141,8 @@ async function restoreAndPrint(
   const shown = step ? { ...result, safetyBackup: undefined } : result;
   const verdict = restoredNotice(plan, shown, back);
   out.fitted(resultForms(plan, result, verdict, system?.countTitles));
+  if (step && back === undefined && result.safetyBackup !== undefined)
+    out.text(`What this step has replaced is in safety backup ${result.safetyBackup}.\n`);
   for (const { cause, text } of result.shortfalls ?? [])
     out.warn(cause === 'conflict' ? `${text} ${conflictAdvice(plan, step !== undefined)}` : text);
   const isIncomplete = result.shortfalls ?? result.changes?.some(({ problem }) => problem);

@@ -12,7 +12,8 @@ export type Scheduler = 'systemd' | 'cron';
 export const PATIENCE = { timeoutMs: 300_000, everyMs: 500 };
 export const HOME = '/home/ops';
 export const NODE_VERSIONS = `${HOME}/.nvm/versions/node`;
-export const FIRST_NODE = 'v26.1.0';
+/** Only the name of a folder, which the stored schedule of release 0.7.0 refers to. */
+export const FIRST_NODE = 'v20.19.0';
 const DAY_MS = 86_400_000;
 const CRON_INTERVAL_MS = 15 * 60_000;
 

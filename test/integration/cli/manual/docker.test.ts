@@ -216,7 +216,7 @@ describe('The pages about a swarm, with their commands as printed @repeatable', 
     await inTask(w3, 'echo other >/data/file');
     await onManager('service update --detach --label-add changed=yes shop_db');
     const section = await sectionOf('swarm-recovery.md', 'Replace a lost worker');
-    const conflicts = section.match(/--conflict \S+=replace/g) ?? [];
+    const conflicts = section.match(/--conflict (\S+=replace|skip)/g) ?? [];
     await type(`cluster-backup restore ${backup} --answer node:w1=w3 ${conflicts.join(' ')} --yes`);
     assert.equal(await inTask(w3, 'cat /data/file'), 'saved\n');
     assert.equal(await onManager('service ls -qf label=changed'), '');

@@ -8,6 +8,7 @@ echo 'web:x:10000:' >>etc/group
 echo '127.0.0.1 localhost postgresql.internal mariadb.internal mysql.internal mongodb.internal' >etc/hosts
 for program in mysql mysqldump; do ln -s /opt/mysql/usr/bin/$program usr/bin; done
 for program in mongodump mongorestore mongoexport; do ln -s /opt/mongodb/usr/bin/$program usr/bin; done
+ln -s /opt/mongodb/usr/lib/libatomic.so.1 usr/lib
 rm -r etc/mysql
 
 # Each environment copies these data folders, which is much quicker than creating them.

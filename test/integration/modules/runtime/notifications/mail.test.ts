@@ -9,7 +9,7 @@ import { requireUnixFeature } from '../../../../support/platform';
 import { event } from '../../../../unit/runtime/unattended/fixtures';
 
 /** It reaches the test's server, but `isLoopback` takes it for another machine. */
-const REMOTE = '127.1';
+const REMOTE = '0.0.0.0';
 
 describe('a mail with a login', function () {
   this.timeout(60_000);
@@ -76,7 +76,7 @@ describe('a mail with a login', function () {
     it(`needs a trusted certificate with ${scheme}://`, async () => {
       requireUnixFeature('openssl');
       const folder = await temporaryFolder('mail');
-      const authority = await makeAuthority(folder.path, [`DNS:${REMOTE}`], noLog);
+      const authority = await makeAuthority(folder.path, [`IP:${REMOTE}`], noLog);
       const { certFile, keyFile } = await authority.issue('mail');
       const [cert, key] = [await readFile(certFile), await readFile(keyFile)];
       smtp = await startMailServer({ cert, key, secure: scheme === 'smtps' });
