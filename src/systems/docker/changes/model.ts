@@ -312,7 +312,7 @@ export interface KindRules {
   findLive: Definition | undefined;
   differences(live: Definition, isRenamed: boolean): string[];
   create(name: string, isRenamed: boolean): ObjectDecision;
-  /** Whether the user's other choices mean that it is replaced, unless they set a policy. */
+  /** Whether the user's other choices mean that it is replaced, unless they set a policy for its path. */
   isReplacedByDefault?(live: Definition): boolean;
   /** Returns a decision if the existing object can't be replaced. */
   refusal(live: Definition): Decision | undefined;
@@ -337,8 +337,10 @@ export function decideByRules(
   if (findLive === undefined) return rules.create(name, false);
   const differences = rules.differences(findLive, false);
   if (differences.length === 0) return { action: 'leave' };
-  const { conflict = rules.isReplacedByDefault?.(findLive) ? 'replace' : 'skip' } =
-    planning.choices;
+  // Scripts confirm the default with a general `skip`, so that must give the same plan.
+  const { conflict: general = 'skip' } = planning.choices;
+  const conflict =
+    general === 'skip' && rules.isReplacedByDefault?.(findLive) ? 'replace' : general;
   const policy = conflictPolicyOf({ ...planning.choices, conflict }, id);
   if (policy === 'rename') return rename();
   if (policy === 'skip') return { action: 'conflict', code: BLOCKER_CODES.differs, differences };
