@@ -27,6 +27,8 @@ export async function ensureWine(log: Log): Promise<{ wine: string; server: stri
     }
     await rm(join(draft, PROGRAMS, 'wineserver'));
     await symlink('wineserver64', join(draft, PROGRAMS, 'wineserver'));
+    // The server looks for its tables one folder too deep.
+    await symlink('.', join(draft, 'root/usr/share/wine/wine'));
     await addZlib(draft);
   });
   return { wine: join(folder, PROGRAMS, 'wine64'), server: join(folder, PROGRAMS, 'wineserver') };
