@@ -5,6 +5,7 @@ import * as http2 from 'node:http2';
 import { type AddressInfo, connect, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { upgradeRequest } from '../upgradeRequest';
 
 /** A request is named by its line, such as `PUT /v1/kv/a`. If a hook throws, the request's connection is closed. */
 export interface StepHooks {
@@ -49,14 +50,14 @@ export async function startStepProxy(target: string): Promise<StepProxy> {
     await pipeline(reply, response);
   }
 
-  async function upgrade({ method, url, headers }: IncomingMessage, client: Duplex, head: Buffer) {
+  async function upgrade(asked: IncomingMessage, client: Duplex, head: Buffer) {
+    const { method, url } = asked;
+    const bytes = await upgradeRequest(asked);
     const { before, after } = proxy.hooks;
     await before?.(`${method} ${url}`);
     const onward = open().on('error', () => client.destroy());
     client.on('close', () => onward.destroy());
-    const fields = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}\r\n`);
-    onward.write(`${method} ${url} HTTP/1.1\r\n${fields.join('')}\r\n`);
-    onward.write(head);
+    onward.write(Buffer.concat([bytes, head]));
     client.pipe(onward);
     await once(onward, 'readable');
     await after?.(`${method} ${url}`);

@@ -8,6 +8,7 @@ import {
 } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { upgradeRequest } from '../upgradeRequest';
 
 /** What makes a real engine stand in for another. */
 interface Rewrites {
@@ -51,13 +52,17 @@ export async function startEngineRelay(
     { keepAliveTimeout: 0 },
     (from, to) => void relay(from, to).catch(() => to.destroy()),
   );
-  server.on('upgrade', ({ url, headers }, client, head) => {
+  server.on('upgrade', (asked, client, head) => {
     const engine = connect({ path: socketPath, allowHalfOpen: true });
-    const fields = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}\r\n`);
-    engine.write(`POST ${pathOf(url)} HTTP/1.1\r\n${fields.join('')}\r\n`);
-    engine.write(head);
-    client.on('error', () => engine.destroy()).pipe(engine);
+    client.on('error', () => engine.destroy());
     engine.on('error', () => client.destroy()).pipe(client);
+    upgradeRequest(asked, pathOf(asked.url)).then(
+      (bytes) => {
+        engine.write(Buffer.concat([bytes, head]));
+        client.pipe(engine);
+      },
+      () => engine.destroy(),
+    );
   });
   await once(server.listen(socket), 'listening');
   return server;
