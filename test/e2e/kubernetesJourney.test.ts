@@ -139,7 +139,8 @@ describe('A person with Kubernetes @repeatable', function () {
   it('restores it, and sees what is not ready', async () => {
     await page().getByRole('button', { name: 'Restore…' }).click();
     await workbench.answerDialog('Restore prod');
-    await page().getByRole('heading', { name: 'Restored, but 1 object needs attention' }).waitFor();
+    await page().getByRole('heading', { name: 'Not restored completely' }).waitFor();
+    await page().getByText('Secrets are left out').first().waitFor();
     await page().getByText('its rollout is paused').waitFor();
     const copy = await cluster.request('GET', '/api/v1/namespaces/copy/configmaps/settings');
     assert.equal(copy.status, 200);

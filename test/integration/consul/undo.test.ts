@@ -497,8 +497,11 @@ describe('Consul: undo', function () {
     const { safetyBackup } = restored as { safetyBackup: string };
     await set('private/later', 'kept');
 
-    const { manifest } = outputSchemas.show.parse(await at.json(['show', safetyBackup])).backup;
-    assert.doesNotMatch(atob(manifest.revert ?? assert.fail()), /private/);
+    const files = await readdir(at.folder, { recursive: true });
+    const record = files.filter((file) => /\.restore-|\.restores$/.test(file));
+    assert.equal(record.length, 2, files.join());
+    for (const file of record)
+      assert.doesNotMatch(await readFile(join(at.folder, file), 'latin1'), /private/);
     await at.json(['restore', safetyBackup, '--go-back', '--yes']);
     assert.deepEqual(await valuesBelow('private/'), { 'private/later': 'kept' });
   });
