@@ -194,7 +194,7 @@ async function toRecipient({ key, name }: NamedKey, now: Date): Promise<Recipien
 function cannotEncryptError(key: Key, name: string, cause: unknown) {
   const curve = [key, ...key.subkeys]
     .map((one) => one.getAlgorithmInfo().curve ?? '')
-    .find((one) => /^(brainpool|secp256k1)/.test(one));
+    .find((one) => one === 'secp256k1');
   if (curve !== undefined) {
     return openpgpErrors.badKey({
       message: `The key ${name} uses the curve ${curve}, which is not supported for encryption.`,

@@ -18,7 +18,7 @@ const kinds = {
 } as const;
 type Kind = keyof typeof kinds;
 /** The kinds of keys that we can encrypt for. */
-const toWriteFor: readonly string[] = ['rsa', 'curve25519', 'nist'] satisfies Kind[];
+const toWriteFor: readonly string[] = ['rsa', 'curve25519', 'nist', 'brainpool'] satisfies Kind[];
 
 describe('Other OpenPGP programs', function () {
   this.timeout(180_000);
@@ -88,6 +88,8 @@ describe('Other OpenPGP programs', function () {
         await gives('gpg', '--output', 'out', '--decrypt', file);
         await gives('newerGpg', '--output', 'out', '--decrypt', file);
         const withKey = ['--password-file', 'pass', 'decrypt', '--recipient-file', `${kind}.sec`];
+        // Debian's build of Sequoia lacks these curves.
+        if (kind === 'brainpool') return;
         await gives('sq', ...withKey, '--output', 'out', file);
       });
     }
@@ -164,7 +166,7 @@ describe('Other OpenPGP programs', function () {
         await assertDecrypts('theirs', await secret(`${kind}.sec`));
         if (toWriteFor.includes(kind)) return;
         const publicKeys = [await keyFile(`${kind}.pub`)];
-        const named = { code: 'openpgp.badKey', message: /\.pub uses the curve (brainp|secp)/ };
+        const named = { code: 'openpgp.badKey', message: /\.pub uses the curve secp256k1/ };
         await assert.rejects(encryptWithOurs({ kind: 'openpgp', publicKeys }), named);
       });
     }
