@@ -130,7 +130,11 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
     assert.doesNotMatch(asked.text, /be lost from/);
     assert.doesNotMatch(asked.text, /Replace what differs|Replaces.*(site|media|uploads)/);
 
-    const kept = await restore('--answer', answer, '--conflict', 'skip', '--yes', '--verbose');
+    const skips = ['skip', 'service/db=skip', 'service/web=skip'].flatMap((policy) => [
+      '--conflict',
+      policy,
+    ]);
+    const kept = await restore('--answer', answer, ...skips, '--yes', '--verbose');
     assert.equal(kept.code, 4, kept.text);
     assert.match(
       kept.text,
