@@ -10,7 +10,6 @@ import { startRegistry, type RunningRegistry } from '../../programs/docker/regis
 import { actions, changeOf } from '../swarm/support/swarmFixture';
 import { ComposeMachine } from './support/composeMachine';
 
-const CONTAINERD_STORE = ['--feature', 'containerd-snapshotter', '--storage-driver', 'native'];
 const DB = 'container/node1/shop-db-1';
 const WEB = 'container/node1/shop-web-1';
 const WITHOUT_IMAGES = { parts: ['definitions', 'volumes'] };
@@ -72,11 +71,7 @@ describe('The image that a container ran', () => {
     const options = { hostname: 'node1', args: registry.trusted };
     [classic, containerd] = await Promise.all([
       startEngine(options),
-      startEngine({
-        ...options,
-        release: 'newest',
-        args: [...registry.trusted, ...CONTAINERD_STORE],
-      }),
+      startEngine({ ...options, imageStore: 'containerd' }),
     ]);
     await classic.importBusybox('shell:1');
     machine = await ComposeMachine.make(classic);

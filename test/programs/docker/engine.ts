@@ -16,6 +16,8 @@ import { freePort } from '../ports';
 import { type RunningProcess, run, startProcess } from '../processes';
 import { waitFor } from '../wait';
 
+export type ImageStore = 'classic' | 'containerd';
+
 export interface EngineOptions {
   /** The node's name in a swarm. Default: a random name. */
   hostname?: string;
@@ -26,8 +28,8 @@ export interface EngineOptions {
    * engine's own name.
    */
   tlsNames?: readonly string[];
-  /** Default: `overlay2` if the temporary folder's file system supports it, or else `vfs`. */
-  storageDriver?: 'overlay2' | 'vfs';
+  /** Default: `classic`. `containerd` is the default from Engine 29 on, and needs the newest release. */
+  imageStore?: ImageStore;
   /** Default: CLUSTER_BACKUP_TEST_ENGINE, or else the installed release. */
   release?: EngineRelease;
   /** Further arguments of dockerd. */
@@ -93,7 +95,8 @@ let leftoverCleanup: Promise<void> | undefined;
 /** Starts a private dockerd and waits until it responds. Needs Linux and root. */
 export async function startEngine(options: EngineOptions = {}): Promise<RunningEngine> {
   const log = options.log ?? noLog;
-  const release = options.release ?? chosenRelease();
+  const { imageStore = 'classic' } = options;
+  const release = options.release ?? (imageStore === 'containerd' ? 'newest' : chosenRelease());
   const programs = await ensureEnginePrograms(release, log);
   // Failing to remove another process's leftovers is no error: the next process tries again.
   await (leftoverCleanup ??= sweepLeftovers().catch((error: unknown) =>
@@ -144,8 +147,7 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
     pidFile,
     '-H',
     `unix://${socket}`,
-    '--storage-driver',
-    options.storageDriver ?? (await storageDriver()),
+    ...(await storageArguments(imageStore)),
     '--exec-opt',
     'native.cgroupdriver=cgroupfs',
     '--cgroup-parent',
@@ -288,9 +290,13 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
   return engine;
 }
 
-async function storageDriver(): Promise<string> {
+/** An overlay can't be mounted on another one, so there the layers are copied. */
+async function storageArguments(store: ImageStore): Promise<string[]> {
   const overlay = 0x794c7630;
-  return (await statfs(tmpdir())).type === overlay ? 'vfs' : 'overlay2';
+  const mustCopy = (await statfs(tmpdir())).type === overlay;
+  if (store === 'classic') return ['--storage-driver', mustCopy ? 'vfs' : 'overlay2'];
+  const snapshotter = mustCopy ? 'native' : 'overlayfs';
+  return ['--feature', 'containerd-snapshotter', '--storage-driver', snapshotter];
 }
 
 function tlsArguments(tls: EngineCertificates): string[] {

@@ -1,7 +1,8 @@
-import { copyFile, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDebian } from '../debian';
 import { unpackFromSuite } from '../debianSuite';
+import type { RunningEngine } from './engine';
 import { joinLabNetwork } from './labNetwork';
 import { makeNode } from './labNode';
 import { cacheFolder, ensureCachedFolder, removeFolder, temporaryFolder } from '../folders';
@@ -21,6 +22,10 @@ export interface RunningRegistry {
   readonly address: string;
   /** The dockerd arguments needed to use this registry, which has no certificate. */
   readonly trusted: readonly string[];
+  /** A folder for DOCKER_CONFIG or `docker --config`, as `docker login` leaves it for this registry. */
+  readonly logins: string;
+  /** Pushes an image of an engine, such as `shop:1`, and returns its name in the registry. The engine keeps both names. */
+  readonly push: (engine: RunningEngine, image: string) => Promise<string>;
   /** Stops the registry and deletes its images. */
   readonly stop: () => Promise<void>;
 }
@@ -55,7 +60,16 @@ export async function startRegistry(
       everyMs: 20,
       giveUp: () => (process.ended() ? `it ended:\n${process.output()}` : undefined),
     });
-    return { address: name, trusted: ['--insecure-registry', name], stop };
+    const logins = join(folder.path, 'logins');
+    await mkdir(logins);
+    const auths = { [name]: { auth: btoa(REGISTRY_LOGIN) } };
+    await writeFile(join(logins, 'config.json'), JSON.stringify({ auths }));
+    const push = async (engine: RunningEngine, image: string): Promise<string> => {
+      await engine.docker('tag', image, `${name}/${image}`);
+      await engine.docker('--config', logins, 'push', `${name}/${image}`);
+      return `${name}/${image}`;
+    };
+    return { address: name, trusted: ['--insecure-registry', name], logins, push, stop };
   } catch (error) {
     await stop();
     throw error;

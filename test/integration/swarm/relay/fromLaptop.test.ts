@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RELAY_IMAGE } from '../../../../src/systems/docker/config/schema';
 import { importRelayImage } from '../../../programs/docker/nodeImage';
-import { startRegistry, REGISTRY_LOGIN } from '../../../programs/docker/registry';
+import { startRegistry } from '../../../programs/docker/registry';
 import { startSwarm } from '../../../programs/docker/swarm';
 import { importResticImage, useQuickResticKeys } from '../../../programs/storage/restic';
 import { startSshServer } from '../../../programs/storage/sshServer';
@@ -26,14 +25,9 @@ describe('A relay behind ssh, from a registry with a login @repeatable', functio
     const sshd = await startSshServer({ remoteEnv: { DOCKER_HOST: manager.host } });
     started.push(sshd);
 
-    const logins = join(manager.folder, 'logins');
-    const auths = { [registry.address]: { auth: btoa(REGISTRY_LOGIN) } };
-    await mkdir(logins);
-    await writeFile(join(logins, 'config.json'), JSON.stringify({ auths }));
-    const relayImage = `${registry.address}/${RELAY_IMAGE}`;
+    const { logins } = registry;
     await importRelayImage([manager]);
-    await manager.docker('tag', RELAY_IMAGE, relayImage);
-    await manager.docker('--config', logins, 'push', relayImage);
+    const relayImage = await registry.push(manager, RELAY_IMAGE);
     await manager.docker('rmi', relayImage);
     for (const engine of swarm.engines) await importResticImage(engine);
     await worker.importBusybox('shell:1');
