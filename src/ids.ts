@@ -35,6 +35,7 @@ export const commands = {
   createBackup: 'clusterBackup.backup.create',
   backUpWithOptions: 'clusterBackup.backup.createWithOptions',
   restoreItem: 'clusterBackup.item.restore',
+  rollBack: 'clusterBackup.item.rollBack',
   backUpItem: 'clusterBackup.item.backUp',
   backUpHere: 'clusterBackup.server.backUp',
   openItem: 'clusterBackup.item.open',
@@ -87,6 +88,7 @@ export const commands = {
 export const paletteAliases = {
   'clusterBackup.palette.backUp': commands.createBackup,
   'clusterBackup.palette.restore': commands.restoreBackup,
+  'clusterBackup.palette.rollBack': commands.rollBack,
   'clusterBackup.palette.restoreTable': commands.restoreTable,
   'clusterBackup.palette.saveTable': commands.saveTable,
   'clusterBackup.palette.undo': commands.undoChanges,

@@ -160,6 +160,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.restoreItem]: clusterCommand(async (s, a) =>
     (await loadRestore()).restoreSingleObject(s, a),
   ),
+  [commands.rollBack]: clusterCommand(async (s, a) =>
+    (await import('./restore/rollBack')).rollBack(s, a),
+  ),
   [commands.backUpHere]: clusterCommand(async (s, a) =>
     (await import('./backup/createBackup')).backUpFromSelectedServer(s, a),
   ),

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterEntry } from '../../src/runtime/cluster/clusterEntry';
-import type { HostedBackup } from '../../src/core/model/model';
+import type { ContentsItem, HostedBackup } from '../../src/core/model/model';
 import { commands, views } from '../../src/ids';
 import { paletteCapabilitiesOf } from '../../src/vscode/commands/paletteCapabilities';
 import { systems } from '../../src/systems/registry';
+import { itemNode } from '../../src/vscode/tree/contentsNodes';
 import { backupMenu, backupsMenu, clusterMenu } from '../../src/vscode/tree/menus';
 import { sampleBackup, sampleEntry } from '../support/editor/entries';
 import { platformBackup } from '../support/editor/platformBackup';
@@ -163,6 +164,24 @@ describe('The menus of the Clusters view', () => {
       entriesOf(row).flatMap((entry) => (isInline(entry) ? [] : entry.command));
     assert.deepEqual(offered('table'), [commands.restoreTable, commands.saveTable]);
     assert.deepEqual(offered('database'), [commands.restoreTable, commands.restoreDatabase]);
+  });
+
+  it('offer to roll back a stack or project, and nothing else', () => {
+    const rowOf = (system: string, kind: string) => {
+      const item: ContentsItem = { id: `${kind}/a`, kind, name: 'a', state: 'good', facts: [] };
+      return itemNode(sampleEntry(system), '', item).menu ?? '';
+    };
+    for (const system of ['swarm', 'docker'])
+      assert.equal(menuOf(rowOf(system, 'stack')), 'backUp rollBack restore');
+    assert.doesNotMatch(menuOf(rowOf('swarm', 'service')), /rollBack/);
+    assert.doesNotMatch(menuOf(rowOf('kubernetes', 'namespace')), /rollBack/);
+    const inPalette = systems.filter(({ id }) =>
+      capabilitiesOf(withBackup(id)).includes('rollBack'),
+    );
+    assert.deepEqual(
+      inPalette.map(({ id }) => id),
+      ['docker', 'swarm'],
+    );
   });
 
   it('have submenus of at most eight entries', () => {

@@ -212,6 +212,8 @@ export interface ClusterContents {
   ownerOf?: (place: string) => string;
   /** The kinds of objects that can be backed up on their own. */
   scopes: readonly string[];
+  /** The kinds among `scopes` that a replacing restore makes what they were: it also deletes what was added to them. */
+  rollsBack?: readonly string[];
   list(connections: unknown, context: RunContext): Promise<ContentsGroup[]>;
   /** Lists the children of an object with `hasMore`. */
   listBelow?(connections: unknown, id: string, context: RunContext): Promise<ContentsGroup>;

@@ -81,7 +81,7 @@ export type FileRequest =
       on: string;
     }
   /** `on` is a selector, such as `stack:shop`. */
-  | { type: 'restoreOnly'; on: string }
+  | { type: 'restoreOnly' | 'rollBack'; on: string }
   | { type: 'restoreTable' | 'saveTable'; on: string }
   | { type: 'rows'; id: number; query: RowsQuery };
 

@@ -47,6 +47,7 @@ export const dockerCapabilities = {
     kindTitles: { stack: 'project', compose: 'project definition' },
     ownerOf: (place: string) => place.replace(/^compose\/[^/]+/, 'stack'),
     scopes: ['stack', 'container', 'volume', 'folder', 'network', 'config', 'secret'],
+    rollsBack: ['stack'],
     groups: [
       { id: 'stacks', title: 'Projects and Containers' },
       { id: 'volumes', title: 'Volumes' },

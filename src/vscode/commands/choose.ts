@@ -15,6 +15,7 @@ import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
 import { NEWEST_RESTORABLE, backupRow } from '../../sheets/rows/backupRow';
 import { healthText } from '../../sheets/cluster';
 import { verdictDisplay } from '../../sheets/clusterState';
+import { showBusy } from '../ui/progress';
 import { kindText } from '../ui/text';
 import { ADD_CLUSTER, type Advice, BACK_UP, type Filter, filterOf, endWithAdvice } from './filters';
 
@@ -137,7 +138,7 @@ export async function chooseItem(
   const clusterFilter = (entry: ClusterEntry) => kindsIn(entry).length > 0;
   const entry = await chooseCluster(services, argument, 'Select a cluster', clusterFilter);
   const kinds = kindsIn(entry);
-  await services.contents.refresh(entry);
+  await showBusy(`Loading the objects of ${entry.config.name}`, services.contents.refresh(entry));
   const { groups = [], error } = services.contents.of(entry);
   if (error !== undefined) throw fromErrorInfo(error);
   const all = groups.flatMap(({ items }) => items.flatMap((i) => [i, ...(i.children ?? [])]));

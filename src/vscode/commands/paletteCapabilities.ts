@@ -30,6 +30,7 @@ export const PALETTE_CAPABILITIES = {
   prune: canPrune,
   restore: ({ definition }) =>
     restoresFromBackupFolder(definition) || definition.capabilities.hosted?.restore !== undefined,
+  rollBack: ({ definition }) => definition.capabilities.contents?.rollsBack !== undefined,
   byName: ({ definition }) => definition.capabilities.secretByName !== undefined,
   copies: (entry) => copyTargets(entry).length > 0,
   inside: ({ definition, backups }) =>

@@ -5,6 +5,7 @@ import { parseSelector } from '../../core/model/model';
 import { commands } from '../../ids';
 import { partChoices } from '../../sheets/tableActions';
 import { runCommand } from '../commands/runCommand';
+import { rollBackChoices } from '../restore/rollBackChoices';
 import type { Services } from '../services';
 import { errorMessage } from '../ui/messages/errorMessage';
 import type { BackupDocument } from './backupDocument';
@@ -80,6 +81,10 @@ export function connectPanel(
     restoreOnly: (text) => {
       const selector = parseSelector(text);
       return run(commands.restoreFile, () => document.restore(selector && { only: [selector] }));
+    },
+    rollBack: (text) => {
+      const selector = parseSelector(text);
+      return selector && run(commands.rollBack, () => document.restore(rollBackChoices(selector)));
     },
     restoreTable: (path) => run(commands.restoreTable, () => document.restore(partChoices(path))),
     saveTable: (path) => run(commands.saveTable, () => document.saveTable(path)),

@@ -146,6 +146,7 @@ export function itemNode(
       path: path !== undefined,
       compare: path !== undefined || (!outOfReach && compares(item)) || children.some(compares),
       scope: !outOfReach && contents?.scopes.includes(kind),
+      rollsBack: !outOfReach && contents?.rollsBack?.includes(kind),
       // An object with a path, or a group of them, that can't be backed up on its own.
       restorable:
         !contents?.scopes.includes(kind) &&
