@@ -1,4 +1,5 @@
 import { type AnyPlan, isUndoPlan } from '../core/model/plan';
+import { chosenWith } from '../core/model/restoreChoices';
 import type { ShownPlan } from '../runtime/messages/planMessages';
 import { listText } from '../text/figures';
 
@@ -12,6 +13,7 @@ const RESTORE_WORDS = {
   verbs: [
     ['create', 'create'],
     ['update', 'change'],
+    ['delete', 'delete'],
   ],
   overwritten: 'Existing data',
 } as const;
@@ -33,6 +35,13 @@ const UNDO_WORDS = {
 /** The words in which the texts of a restore and of an undo differ. */
 export function wordsOf(plan: AnyPlan) {
   return isUndoPlan(plan) ? UNDO_WORDS : RESTORE_WORDS;
+}
+
+/** Says how the objects that a restore deletes come back, if they do. */
+export function bringBackText(plan: AnyPlan): string | undefined {
+  if (isUndoPlan(plan) || !plan.safetyBackup || chosenWith(plan, 'delete').length === 0)
+    return undefined;
+  return `"${RESTORE_WORDS.revert}" brings back what is deleted.`;
 }
 
 /** What the button of a plan does: "Uninstall and Restore". */

@@ -1,8 +1,15 @@
 // The last question before a restore or an undo. The details are on the plan's page.
 import type { ItemSelector } from '../../core/model/model';
 import { isLiveLoad } from '../../core/model/changeGuards';
-import { type AnyPlan, isHostedPlan, isUndoPlan, type PlanLine } from '../../core/model/plan';
 import {
+  type AnyPlan,
+  isHostedPlan,
+  isUndoPlan,
+  type PlanLine,
+  type PlannedChange,
+} from '../../core/model/plan';
+import {
+  chosenWith,
   countActions,
   destructiveChanges,
   destructiveLines,
@@ -13,7 +20,7 @@ import { THIS_MACHINE, withServer } from '../../runtime/cluster/clusterEntry';
 import { databasesOf, tableFacts, tableLoadTexts } from '../../sheets/databaseChanges';
 import { serverNameOf } from '../../sheets/databases';
 import { isPlacementOnly, shareName } from '../../sheets/planAnswer';
-import { planActionTitle, wordsOf } from '../../sheets/planWords';
+import { bringBackText, planActionTitle, wordsOf } from '../../sheets/planWords';
 import {
   restoreEffectParts,
   restoreEffectText,
@@ -39,7 +46,7 @@ export function restoreDialog(
   const databases = 'databases' in plan ? plan.databases : [];
   const destructive = destructiveChanges(plan.changes ?? []);
   const overwritten = destructive
-    .filter((change) => !isLiveLoad(change) && (isUndoPlan(plan) || !isPlacementOnly(change)))
+    .filter((change) => !isLiveLoad(change) && (isUndoPlan(plan) || isReplaced(change)))
     .map((change) => {
       const name = shareName(change) ?? change.id;
       const database = databases.find(({ place }) => place === change.id);
@@ -56,6 +63,13 @@ export function restoreDialog(
       ...dialog(message, [restoreEffectText(plan)], losses, plan),
       accept: withServer(`Undo in ${plan.cluster}`, on),
     };
+  const deleted = chosenWith(plan, 'delete').map(({ id }) => id);
+  if (deleted.length > 0) {
+    const names = truncatedListText(deleted, MAX_NAMES);
+    losses.push(
+      `Deletes ${names}, which ${deleted.length === 1 ? 'is' : 'are'} not in the backup.`,
+    );
+  }
   const tables = tableFacts(databasesOf(plan, destructive)).losses;
   for (const [name, value] of factsWithValues(tables)) losses.push(`${name}: ${value}.`);
   const loads = tableLoadTexts(
@@ -80,6 +94,10 @@ export function restoreDialog(
   };
 }
 
+function isReplaced(change: PlannedChange): boolean {
+  return change.action !== 'delete' && !isPlacementOnly(change);
+}
+
 function lossLines(items: readonly PlanLine[], paths: string[], subject: string): string[] {
   return applicableEntries([
     ...destructiveLines(items).map(({ title }) => `${withLocalTimes(title)}.`),
@@ -98,7 +116,7 @@ function dialog(message: string, summary: string[], losses: string[], plan: AnyP
     ...summary,
     ...new Set(losses),
     first,
-    safetyBackupText(plan),
+    applicableEntries([safetyBackupText(plan), bringBackText(plan)]).join(' '),
   ]);
   return { message, detail: shown.join('\n'), more: further.join('\n\n') || undefined };
 }

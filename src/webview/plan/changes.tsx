@@ -290,7 +290,8 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
         </div>
       </th>
       <td>
-        <Icon name={icon} class={`inline ${tone}`} /> {badge}
+        <Icon name={icon} class={`inline ${tone}`} />{' '}
+        {status === 'done' && change.action === 'delete' ? 'Deleted' : badge}
       </td>
       <td>
         {isEditable && hasWays && <LoadChoice state={state} change={change} />}

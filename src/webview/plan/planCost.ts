@@ -4,12 +4,13 @@ import {
   isHostedPlan,
   isUndoPlan,
   type PlanLine,
+  type PlannedChange,
   type RestorePlan,
   type UndoPlan,
 } from '../../core/model/plan';
-import { destructiveLines, isActiveChange } from '../../core/model/restoreChoices';
+import { chosenWith, destructiveLines, isActiveChange } from '../../core/model/restoreChoices';
 import { applicableEntries } from '../../core/model/sheet';
-import { capitalised, counted, listText } from '../../text/figures';
+import { capitalised, counted, listText, pluralOf } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { isPlacementOnly } from '../../sheets/planAnswer';
 
@@ -39,12 +40,27 @@ function restoreCost(plan: RestorePlan): string | undefined {
     const effects = listText([...steps, `replaces everything in "${plan.cluster}"`]);
     return `${capitalised(effects)}: changes since ${since} are lost`;
   }
-  const replaced = plan.changes
-    .filter(isActiveChange)
-    .filter((change) => change.destructive === true && !isPlacementOnly(change));
-  if (replaced.length === 0) return undefined;
-  const own = replaced.length === 1 ? 'its' : 'their';
-  return `Replaces ${counted(replaced.length, 'object')}: ${own} changes since ${since} are lost`;
+  const { length: replaced } = chosenWith(plan, 'create', 'update').filter(
+    (change) => change.destructive === true && !isPlacementOnly(change),
+  );
+  const deleted = chosenWith(plan, 'delete');
+  if (deleted.length > 0) {
+    const costs = applicableEntries([
+      replaced > 0 && `replaces ${counted(replaced, 'object')}`,
+      `deletes ${countedByKind(deleted)}`,
+    ]);
+    return `${capitalised(listText(costs))}: changes since ${since} are lost`;
+  }
+  if (replaced === 0) return undefined;
+  const own = replaced === 1 ? 'its' : 'their';
+  return `Replaces ${counted(replaced, 'object')}: ${own} changes since ${since} are lost`;
+}
+
+/** `2 services`, or `3 objects` if their kinds differ. */
+function countedByKind(changes: readonly PlannedChange[]): string {
+  const [kind, otherKind] = new Set(changes.map((change) => change.kind));
+  const noun = otherKind === undefined ? (kind ?? 'object') : 'object';
+  return counted(changes.length, noun, pluralOf(noun));
 }
 
 function undoCost({ changes }: UndoPlan): string | undefined {

@@ -1,7 +1,7 @@
 import type { PlanOutcome, ShownPlan } from '../../runtime/messages/planMessages';
 import { isLiveLoad } from '../../core/model/changeGuards';
 import { type AnyPlan, isHostedPlan, isUndoPlan, type PlanLine } from '../../core/model/plan';
-import { countActions, destructiveLines } from '../../core/model/restoreChoices';
+import { chosenWith, countActions, destructiveLines } from '../../core/model/restoreChoices';
 import {
   applicableEntries,
   errorNotice,
@@ -15,7 +15,7 @@ import { lostNodeConflicts } from '../../sheets/lostNodeConflicts';
 import { answerFacts } from '../../sheets/planAnswer';
 import { isFollowUp, isNodeMapping, isUnchecked } from '../../sheets/planLineRoles';
 import { planNotices } from '../../sheets/planLines';
-import { wordsOf } from '../../sheets/planWords';
+import { bringBackText, wordsOf } from '../../sheets/planWords';
 import * as restore from '../../sheets/restore';
 import {
   acceptNotices,
@@ -31,7 +31,7 @@ import {
 import { stoppedUndoText, undoneNotice } from '../../sheets/undo';
 import { wayButtons } from '../../sheets/unfinished';
 import { pageText } from '../../text/escape';
-import { capitalised, counted } from '../../text/figures';
+import { capitalised, counted, truncatedListText } from '../../text/figures';
 import { planCost } from './planCost';
 import { offeredPlans, type PlanState } from './planState';
 
@@ -79,6 +79,7 @@ export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notic
     ...(loads.length === 1 ? loads.map(pageText) : restore.restoreEffects(plan)),
     loads.length > 0 && 'No program is stopped.',
     restore.safetyBackupText(plan),
+    bringBackText(plan),
   ]);
   const cost = planCost(plan);
   const { length: warnings } = restore.dangersOf(items);
@@ -109,9 +110,15 @@ function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
   const hasStopped = kind === 'failed' || kind === 'cancelled';
   const attention =
     kind === 'done' ? pageText(exceptionText(plan)) || attentionText(outcome.changes) : '';
+  const deleted = deletedText(plan, outcome);
+  const report = deleted ? applicableEntries([deleted, message]).join('\n') : message;
   const verdict: Notice = {
-    text: kind === 'running' ? (message ?? 'Follow or cancel it in the notification.') : message,
-    next: applicableEntries([next, typeof revert === 'string' && revert]).join('\n'),
+    text: kind === 'running' ? (message ?? 'Follow or cancel it in the notification.') : report,
+    next: applicableEntries([
+      next,
+      typeof revert === 'string' && revert,
+      typeof revert === 'object' && deleted && bringBackText(plan),
+    ]).join('\n'),
     code,
     actions: [
       typeof revert === 'object' && { id: 'revert', title: wordsOf(plan).revert, icon: 'discard' },
@@ -136,6 +143,14 @@ function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
     ...(kind === 'done' && isUndoPlan(plan) && undoneNotice(plan, outcome.changes)),
   };
   return verdict.text === `${verdict.title}.` ? { ...verdict, text: undefined } : verdict;
+}
+
+/** An undo has its own summary. */
+function deletedText(plan: AnyPlan, { changes = [] }: PlanOutcome): string | undefined {
+  const done = new Set(changes.flatMap(({ id, result }) => (result === 'done' ? id : [])));
+  const ids = chosenWith(plan, 'delete').flatMap(({ id }) => (done.has(id) ? id : []));
+  if (isUndoPlan(plan) || ids.length === 0) return undefined;
+  return `Deleted: ${pageText(truncatedListText(ids, 5))}.`;
 }
 
 function shortfallNotice({ shortfalls = [], message }: PlanOutcome): Partial<Notice> | undefined {

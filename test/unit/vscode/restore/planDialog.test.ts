@@ -20,6 +20,22 @@ describe('the dialog before a restore', () => {
     assert.equal(more, undefined);
   });
 
+  it('names what is deleted, and how it comes back', () => {
+    const changes = [
+      replaced('service/web'),
+      change('service/new', { action: 'delete', destructive: true }),
+    ];
+    const lines = (safetyBackup: boolean) =>
+      restoreDialog(itemisedPlan(changes, { safetyBackup }), 'nightly').detail?.split('\n');
+    assert.deepEqual(lines(true), [
+      'From nightly: change 1 object, delete 1 object.',
+      'Existing data is lost from service/web.',
+      'Deletes service/new, which is not in the backup.',
+      'A safety backup is made first. "Revert Restore…" brings back what is deleted.',
+    ]);
+    assert.equal(lines(false)?.at(-1), "No safety backup is made, so you can't revert this.");
+  });
+
   it('names the rows that a table loses, also after many tables that lose none', () => {
     const plan = tablePlan({ reason: 'Replacing it deletes 7 newer rows.' });
     const created = { rows: { saved: 2, now: 0 }, reason: 'It gets 2 rows.' };

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PlannedChange } from '../../../../src/core/model/plan';
+import type { Revert } from '../../../../src/core/operations/restore/revert';
 import type { PlanRequest, ShownPlan } from '../../../../src/runtime/messages/planMessages';
 import { canReplaceAll, planSections, planVerdict } from '../../../../src/webview/plan/planSheet';
 import { PlanState } from '../../../../src/webview/plan/planState';
@@ -41,6 +42,34 @@ describe('The page of a plan', () => {
     assert.equal(planVerdict(state.shown).title, 'This restore is not possible');
     assert.doesNotMatch(JSON.stringify(planVerdict(state.shown)), /No leader/);
     assert.match(JSON.stringify(planSections(state, false).attention), /No leader/);
+  });
+
+  it('begins with what a restore deletes', () => {
+    const added = change('service/new', { action: 'delete', destructive: true });
+    const replaced = change('service/web', { action: 'update', destructive: true });
+    const verdictOf = (...changes: PlannedChange[]) =>
+      planVerdict(shown({ plan: itemisedPlan(changes, { possible: true }) }));
+    assert.match(verdictOf(added).title, /^Deletes 1 service: changes since .* are lost$/);
+    const { title, text = '' } = verdictOf(replaced, added);
+    assert.match(title, /^Replaces 1 object and deletes 1 service: changes since/);
+    assert.match(text, /change 1 object and delete 1 object\..* brings back what is deleted\.$/);
+  });
+
+  it('names what a restore has deleted, and nothing that it has failed to delete', () => {
+    const plan = itemisedPlan([change('service/new', { action: 'delete' })]);
+    const revert: Revert = { by: 'restore', safetyBackup: '1', stays: [] };
+    const verdictAfter = (result: 'done' | 'failed') => {
+      const changes = [{ id: 'service/new', result }];
+      const { text, next } = planVerdict(
+        shown({ plan, outcome: { kind: result, changes, revert } }),
+      );
+      return `${text ?? ''} ${next ?? ''}`;
+    };
+    assert.equal(
+      verdictAfter('done'),
+      'Deleted: service/new. "Revert Restore…" brings back what is deleted.',
+    );
+    assert.doesNotMatch(verdictAfter('failed'), /deleted/i);
   });
 
   it('drops the note on what could not be checked once the restore is done', () => {
