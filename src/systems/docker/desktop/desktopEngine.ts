@@ -15,6 +15,7 @@ export function withDesktopPaths(engine: DockerEngine, names: FolderNames): Dock
     where: engine.where,
     apiVersion: engine.apiVersion.bind(engine),
     isPodman: engine.isPodman?.bind(engine),
+    loginFor: engine.loginFor?.bind(engine),
     stream: engine.stream.bind(engine),
     send: engine.send.bind(engine),
     attach: engine.attach.bind(engine),

@@ -13,7 +13,7 @@ import { parseExact, stringifyExact } from '../../shared/exactJson';
 import { parseEngineMessage, isOlderApiVersion, withQuery } from './apiText';
 import { AttachedStream } from './attach';
 import { createEnginePool } from './connections';
-import type { AttachRequest, EngineRequest, ProbedEngine } from './engine';
+import type { AttachRequest, EngineRequest, ProbedEngine, RegistryLogin } from './engine';
 import {
   dockerErrors,
   toEngineError,
@@ -22,6 +22,7 @@ import {
   purposeText,
   isStatus,
 } from './errors';
+import { RegistryLogins } from './registryLogins';
 import { withoutRelayObjects } from './relayObjects';
 import { isRepeatable } from './repeatable';
 import { readEngineResponse } from './responseText';
@@ -49,6 +50,7 @@ class EngineClient implements ProbedEngine {
   readonly #link: Link | undefined;
   /** These connections have left the pool. */
   readonly #attached = new Set<Duplex>();
+  readonly #logins: RegistryLogins;
   #version: string | undefined;
   #isPodman = false;
 
@@ -61,6 +63,11 @@ class EngineClient implements ProbedEngine {
     if (target.host.kind !== 'socket')
       this.#link = new Link(this.#name, (signal) => this.#ping({ purpose: 'reach it', signal }));
     this.#pool = createEnginePool(target, env, this.#link?.watch, openEngine);
+    this.#logins = new RegistryLogins(this, env);
+  }
+
+  loginFor(image: string, signal: AbortSignal): Promise<RegistryLogin> {
+    return this.#logins.of(image, signal);
   }
 
   apiVersion(signal: AbortSignal): Promise<string> {

@@ -10,7 +10,6 @@ import { readSmallFile, readSmallText, unreadableReasonText } from '../../../hos
 import type { TlsFields } from '../../shared/http/fields';
 import type { TlsSettings } from '../../shared/http/settings';
 import { readTls } from '../../shared/http/tlsFiles';
-import { textAt } from '../../shared/jsonValues';
 import { dockerErrors } from './errors';
 
 /** A named engine, as the Docker CLI stores it. */
@@ -61,7 +60,7 @@ export async function readContext(configFolder: string, name: string): Promise<E
  *
  * @throws `docker.badContext`
  */
-async function readDockerConfig(configFolder: string): Promise<Record<string, unknown>> {
+export async function readDockerConfig(configFolder: string): Promise<Record<string, unknown>> {
   const file = join(configFolder, 'config.json');
   const bytes = await readSmallFile(file).catch((cause: unknown) => {
     if (MISSING_FILE_CODES.includes(codeOf(cause))) return Buffer.alloc(0);
@@ -212,20 +211,4 @@ const MISSING_FILE_CODES = ['ENOENT', 'ENOTDIR'];
 
 function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? 'unknown';
-}
-
-/** Returns the header with what `docker login` has stored in config.json for an image's registry. No credential helper is run. */
-export async function readRegistryLogin(
-  configFolder: string,
-  image: string,
-): Promise<Record<string, string>> {
-  const [serveraddress = ''] = image.split('/');
-  const config = await readDockerConfig(configFolder).catch(() => ({}));
-  const stored = textAt(config, 'auths', serveraddress, 'auth');
-  if (stored === undefined) return {};
-  const [username, ...rest] = Buffer.from(stored, 'base64').toString().split(':');
-  const login = JSON.stringify({ username, password: rest.join(':'), serveraddress });
-  // The engine needs the padding, which Node's base64url lacks.
-  const encoded = Buffer.from(login).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
-  return { 'x-registry-auth': encoded };
 }

@@ -34,6 +34,14 @@ export interface AttachRequest extends EngineRequest {
   atEnd?: { path: string; onResponse: (text: string) => void };
 }
 
+/** The user's login at a registry. It is a secret. */
+export interface RegistryLogin {
+  /** Undefined if the user has none. */
+  headers?: Readonly<Record<string, string>>;
+  /** Why it could not be read. */
+  problem?: string;
+}
+
 /**
  * The connection to one engine. Ordinary calls go through `callEngine`; streams, and what dockerode lacks, use these
  * methods. Paths are those of the Engine API without the version: `/services`.
@@ -59,6 +67,8 @@ export interface DockerEngine {
    */
   attach(path: string, request: AttachRequest): Promise<Duplex>;
   isPodman?: ((request: EngineRequest) => Promise<boolean>) | undefined;
+  /** Returns the user's login at the registry of an image. */
+  loginFor?: ((image: string, signal: AbortSignal) => Promise<RegistryLogin>) | undefined;
   /** Closes all connections. */
   close(): Promise<void>;
 }
@@ -66,6 +76,7 @@ export interface DockerEngine {
 /** A client that knows from its first request whether the engine is Podman. */
 export interface ProbedEngine extends DockerEngine {
   isPodman(request: EngineRequest): Promise<boolean>;
+  loginFor(image: string, signal: AbortSignal): Promise<RegistryLogin>;
 }
 
 /** Our own header on the tar of a file whose owner Podman has not reported. Its value is the file's path. */

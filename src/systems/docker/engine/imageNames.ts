@@ -4,6 +4,21 @@ export function parseImageName(name: string) {
   return { repository, tag, digest };
 }
 
+/** Returns the host in an image's name, or undefined for the default registry (distribution/reference, `splitDockerDomain`). */
+export function registryOf(name: string): string | undefined {
+  const [, first = ''] = /^([^/]+)\//.exec(name) ?? [];
+  return first === 'localhost' || /[.:A-Z]/.test(first) ? first : undefined;
+}
+
+/** A name without a registry and without an owner is an official image, or a local one. */
+export function mayBePrivate(name: string): boolean {
+  return name.includes('/');
+}
+
+export function withoutDigest(name: string): string {
+  return name.replace(/@.*$/, '');
+}
+
 /** Whether a name is safe in a URL path, where another text could address a different endpoint. */
 export function isImageName(name: string): boolean {
   return /^\w[\w.:/@-]{0,510}$/.test(name) && !name.includes('..');

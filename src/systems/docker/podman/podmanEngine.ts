@@ -2,7 +2,13 @@ import type { Duplex, Readable } from 'node:stream';
 import type * as z from 'zod';
 import type { HttpReply } from '../../shared/http/reply';
 import { RUN_LABEL } from '../helperContainers/helperContainers';
-import type { DockerEngine, AttachRequest, EngineRequest, ProbedEngine } from '../engine/engine';
+import type {
+  DockerEngine,
+  AttachRequest,
+  EngineRequest,
+  ProbedEngine,
+  RegistryLogin,
+} from '../engine/engine';
 import { asDockerContainer } from './containerFields';
 import { HelperArchives } from './helperArchives';
 import { withoutOwnVolumes } from './machineTars';
@@ -25,6 +31,10 @@ export class PodmanAwareEngine implements DockerEngine {
 
   isPodman(request: EngineRequest): Promise<boolean> {
     return this.engine.isPodman(request);
+  }
+
+  loginFor(image: string, signal: AbortSignal): Promise<RegistryLogin> {
+    return this.engine.loginFor(image, signal);
   }
 
   async json<T>(path: string, request: EngineRequest, schema?: z.ZodType<T>): Promise<T> {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { messageOf, throwIfCancelled } from '../../../core/errors';
+import { messageOf } from '../../../core/errors';
 import type { Log } from '../../../core/ports';
 import { jsonRecordText, readJsonRecord, writePrivateFile } from '../../../host/fs/jsonRecord';
 import { RELAY_IMAGE } from '../config/schema';
@@ -10,6 +10,7 @@ import type { DockerEngine } from '../engine/engine';
 import { isFound } from '../engine/errors';
 import { parseImageName, withTag } from '../engine/imageNames';
 import { pullImage } from '../engine/pullImage';
+import { askRegistry } from '../engine/registry';
 
 export const IMAGE_ADVICE =
   'Set "relayImage" to an image of Node.js that each node has or can pull.';
@@ -18,9 +19,7 @@ const FORMER_IMAGE = 'node:24-alpine';
 const REGISTRY_SECONDS = 20;
 const PURPOSE = 'find the image of the relay';
 
-const digestSchema = z.string().regex(/^\w+:[\da-f]+$/);
 const recordSchema = z.object({ image: z.string() });
-const distributionSchema = z.object({ Descriptor: z.object({ digest: digestSchema }) });
 
 export interface ImageChoice {
   /** The field `relayImage`. */
@@ -31,21 +30,19 @@ export interface ImageChoice {
 
 interface Lookup {
   manager: DockerEngine;
-  /** The login at the registry. */
-  headers: Record<string, string>;
   signal: AbortSignal;
   log: Log | undefined;
 }
 
 /** Returns the name by which all nodes run the relay, and pulls that image to the manager if it lacks it. */
 export async function ensureRelayImage(choice: ImageChoice, lookup: Lookup): Promise<string> {
-  const { manager, headers, signal } = lookup;
+  const { manager, signal } = lookup;
   const isOnManager = (name: string) =>
     isFound(manager.json(`/images/${name}/json`, { purpose: PURPOSE, signal }));
   const image = await withDigest(choice, lookup);
   if (await isOnManager(image)) return image;
   try {
-    await pullImage(manager, image, { signal, progress: () => undefined }, { headers });
+    await pullImage(manager, image, { signal, progress: () => undefined });
     return image;
   } catch (cause) {
     if (image === RELAY_IMAGE && (await isOnManager(FORMER_IMAGE))) return FORMER_IMAGE;
@@ -62,23 +59,14 @@ async function withDigest({ configured, folder }: ImageChoice, lookup: Lookup): 
   const path = join(folder, `${key.digest('hex').slice(0, 16)}.json`);
   const recorded = await readJsonRecord(path, recordSchema, 'read the digest of the relay');
   if (recorded !== undefined) return recorded.image;
-  const digest = await askRegistry(name, lookup);
-  if (digest === undefined) return name;
+  const { manager, signal, log } = lookup;
+  const { digest, problem = '' } = await askRegistry(manager, name, signal, REGISTRY_SECONDS);
+  if (digest === undefined) {
+    log?.info(`No registry has reported the digest of ${name}: ${problem}`);
+    return name;
+  }
   const image = `${withTag(name)}@${digest}`;
   await writePrivateFile(path, jsonRecordText({ image }));
-  lookup.log?.info(`From now on, the relay runs ${image}.`);
+  log?.info(`From now on, the relay runs ${image}.`);
   return image;
-}
-
-async function askRegistry(name: string, { manager, headers, signal, log }: Lookup) {
-  const request = { purpose: PURPOSE, signal, headers, timeout: REGISTRY_SECONDS };
-  try {
-    const path = `/distribution/${withTag(name)}/json`;
-    const { Descriptor } = await manager.json(path, request, distributionSchema);
-    return Descriptor.digest;
-  } catch (error) {
-    throwIfCancelled(signal);
-    log?.info(`No registry has reported the digest of ${name}: ${messageOf(error)}`);
-    return undefined;
-  }
 }

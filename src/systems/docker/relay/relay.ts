@@ -3,14 +3,13 @@ import { messageOf, throwIfCancelled } from '../../../core/errors';
 import type { Log } from '../../../core/ports';
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { listAt, textAt } from '../../shared/jsonValues';
-import { RELAY_IMAGE } from '../config/schema';
 import { tasksSchema, type SwarmNode } from '../engine/apiSchemas';
 import { openEngine } from '../engine/client';
-import { readRegistryLogin } from '../engine/dockerFiles';
 import type { DockerEngine } from '../engine/engine';
 import { EngineStatusError } from '../engine/errors';
+import { serviceLoginHeaders } from '../engine/registry';
 import { NODE_PORTS, RELAY_PORT } from '../engine/relayPool';
-import { dockerConfigFolder, type EngineTarget } from '../engine/target';
+import type { EngineTarget } from '../engine/target';
 import {
   LEASE_SECONDS,
   networkDefinition,
@@ -123,15 +122,14 @@ export class Relay {
     const gateway = this.#gateway;
     const { log } = this;
     log?.info(`Starting the relay ${gateway.name}.`);
-    const wanted = this.image.configured ?? RELAY_IMAGE;
-    const headers = await readRegistryLogin(dockerConfigFolder(this.env), wanted);
-    const image = await ensureRelayImage(this.image, { manager: engine, headers, signal, log });
+    const image = await ensureRelayImage(this.image, { manager: engine, signal, log });
     const onNodes = this.#onNodes;
     const identity = { name: gateway.name, image, managerId: this.manager.node.ID, onNodes };
     const secretId = await gateway.start(identity, signal);
     if (!onNodes) await gateway.post('/networks/create', { body: networkDefinition(identity) });
     throwIfCancelled(signal);
     const body = serviceDefinition(identity, secretId, skippedNodes);
+    const headers = await serviceLoginHeaders(engine, body, signal);
     await gateway.post('/services/create', { body, headers });
     if (!onNodes) await gateway.joinNetwork();
   }
