@@ -112,9 +112,11 @@ export function answerFacts(
   const stops = new Set([
     ...active.flatMap(stoppedNames),
     ...plan.items.flatMap(({ stops = [] }) => stops),
-    ...active.flatMap(({ action, kind, id }) =>
-      action === 'delete' && WORKLOAD_KINDS.includes(kind) ? id : [],
-    ),
+    ...active
+      .filter(isUndoChange)
+      .flatMap(({ action, kind, id }) =>
+        action === 'delete' && WORKLOAD_KINDS.includes(kind) ? id : [],
+      ),
   ]);
   const restarts = new Set(active.filter(isUndoChange).flatMap((change) => change.restarts ?? []));
   const renamed = (plan.changes ?? [])

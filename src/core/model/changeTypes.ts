@@ -11,7 +11,7 @@
  * - `leave`: nothing has to be written, usually because the existing object is identical.
  * - `conflict`: the existing object differs, and is kept until the user decides.
  * - `cannot`: the object can't be restored, and `reason` says why.
- * - `delete`: only an undo has this action.
+ * - `delete`: an undo deletes what the earlier backup lacks, and a restore what was added to a stack that it replaces.
  */
 export type ChangeAction = 'create' | 'update' | 'delete' | 'leave' | 'conflict' | 'cannot';
 

@@ -184,6 +184,8 @@ export interface WriteAccess {
   replacement?: Replacement | undefined;
   /** For `holdsWriters`. Each call makes a safety backup, which replaces that of the previous call. */
   save?: ((standstill: Standstill) => Promise<unknown>) | undefined;
+  /** As `Adapter.askDatabases`, so that a writer can start a database before its clients. */
+  askDatabases?: ((servers: TablesByServer) => Promise<Record<string, ServerAnswer>>) | undefined;
   reportProgram?: ((answer: ProgramAnswer) => void) | undefined;
 }
 

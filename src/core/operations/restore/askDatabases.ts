@@ -83,6 +83,18 @@ export async function askRestoredDatabases(
   }));
 }
 
+/** As `WriteAccess.askDatabases`. */
+export async function askOnce(
+  deps: ClusterDependencies,
+  servers: TablesByServer,
+  context: RunContext,
+): Promise<Answers> {
+  const signal = withTimeLimit(context.signal, TIMEOUT_MS);
+  const quiet = { ...context, signal, progress: () => undefined };
+  const folders = await readKnownFolders(deps, context);
+  return (await deps.adapter.askDatabases?.(servers, folders, quiet)) ?? {};
+}
+
 /** Lists what a plan creates while it leaves others of that kind missing. Those may have the replicas. */
 function placesRestoredFirst(changes: readonly PlannedChange[]): string[] {
   const missing = changes.filter(({ action }) => action === 'create');

@@ -12,12 +12,13 @@ import type {
   PlannedData,
   ProgramAnswer,
   RunContext,
+  TablesByServer,
   WriteAccess,
 } from '../../ports';
 import { outdatedPlanError } from '../planGuards';
 import { keepNeededBackups } from '../replace/neededBackups';
 import { replaceData, type ReplaceRequest } from '../replace/replaceData';
-import type { ProgramWatch } from './askDatabases';
+import { askOnce, type ProgramWatch } from './askDatabases';
 import { sourceAddress, type StoredSource } from '../storedSource';
 import { overwrittenObjects } from './revert';
 import { withUnplanned } from './unplannedChanges';
@@ -135,7 +136,11 @@ export class ItemisedRun {
     let results: ChangeResult[];
     try {
       if (newPlan.apply === undefined) throw outdatedPlanError(plan, []);
-      const reported = await newPlan.apply({ ...access, reportProgram }, this.context);
+      const askDatabases = (servers: TablesByServer) => askOnce(this.deps, servers, this.context);
+      const reported = await newPlan.apply(
+        { ...access, askDatabases, reportProgram },
+        this.context,
+      );
       results = await this.completeResults(reported);
     } catch (error) {
       const reported = toErrorInfo(error).changes;

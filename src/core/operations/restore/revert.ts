@@ -52,7 +52,7 @@ export function revertOf(
   const created = written.filter(({ action }) => action === 'create');
   const updated = written.filter(
     (change) =>
-      change.action === 'update' && revertedByOf(change) !== 'nothing' && !isFolderTime(change),
+      change.action !== 'create' && revertedByOf(change) !== 'nothing' && !isFolderTime(change),
   );
   if (updated.some(isLiveLoad)) {
     const stays = created.map(({ id, target }) => target ?? id);
@@ -127,14 +127,14 @@ export function savedDatabasesOf(changes: readonly PlannedChange[]): string[] | 
   return paths.length === changes.length ? paths : undefined;
 }
 
-/** Selects the objects that these changes overwrite, except for places and the files in them. */
+/** Selects the objects that these changes overwrite or delete, except for places and the files in them. */
 export function overwrittenObjects(
   changes: readonly PlannedChange[],
   places: readonly Place[],
 ): ItemSelector[] {
   const isData = writesPlaces(places);
   return writtenChanges(changes)
-    .filter((change) => change.action === 'update' && revertedByOf(change) !== 'nothing')
+    .filter((change) => change.action !== 'create' && revertedByOf(change) !== 'nothing')
     .filter((change) => !isData(change))
     .map((change) => selectorOf({ ...change, id: writtenId(change) }));
 }

@@ -8,7 +8,7 @@ import { containerVolumes } from '../objects/containers/references';
 import { callEngine } from '../engine/callEngine';
 import type { ReachedEngines } from '../cluster/engines';
 import { readCurrentDefinitions } from '../inventory/readDefinitions';
-import { STOPPED_LABEL } from '../cluster/stoppedServices';
+import { FINISHED_STOPPER, stopperOf } from '../cluster/stoppedServices';
 import {
   readVolumeSizes,
   parseServices,
@@ -23,6 +23,7 @@ import type { DockerConnections } from '../cluster/connections';
 import { relayableNodes } from '../relay/relay';
 import { readFolderItems, type FolderItem } from './treeItems';
 import { isDockerType, runsWithoutSwarm, wrongTypeWarnings } from '../swarm/withoutSwarm';
+import { FINISHED } from '../objects/serviceMode';
 
 /** The time limit for measuring volumes. After that, the tree shows no sizes. */
 const VOLUME_SIZES_TIMEOUT_SECONDS = 5;
@@ -232,21 +233,26 @@ function serviceItem(
   const status = states.get(ID)?.ServiceStatus;
   const running = status?.RunningTasks ?? 0;
   const desired = status?.DesiredTasks ?? 0;
+  const hasFinished = value[FINISHED] === true;
   const isJob = Spec.Mode?.ReplicatedJob !== undefined || Spec.Mode?.GlobalJob !== undefined;
-  const isScaledDown = Spec.Labels?.[STOPPED_LABEL] !== undefined;
+  const isScaledDown = (stopperOf(value) ?? FINISHED_STOPPER) !== FINISHED_STOPPER;
+  const counts = isJob ? `job, ${running} running` : `${running} of ${desired} running`;
   const state = running >= desired ? 'good' : running > 0 ? 'warning' : 'bad';
   return {
     id,
     kind: 'service',
     name,
     ...(status !== undefined && {
-      description: isScaledDown
-        ? 'scaled to zero by a restore'
-        : isJob
-          ? `job, ${running} running`
-          : `${running} of ${desired} running`,
+      description: isScaledDown ? 'scaled to zero by a restore' : hasFinished ? 'finished' : counts,
     }),
-    state: status === undefined ? 'unknown' : isScaledDown ? 'warning' : isJob ? 'good' : state,
+    state:
+      status === undefined
+        ? 'unknown'
+        : isScaledDown
+          ? 'warning'
+          : isJob || hasFinished
+            ? 'good'
+            : state,
     facts: factRows({
       Image: Spec.TaskTemplate?.ContainerSpec?.Image?.replace(/@sha256:.*/, ''),
       Mode: Object.keys(Spec.Mode ?? {})[0],

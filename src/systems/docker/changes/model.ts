@@ -96,6 +96,8 @@ export interface RestoreTarget {
   taskNodes?: ReadonlyMap<string, readonly string[]>;
   /** The unnamed volumes that tasks use now, by service name. The engine deletes them with their containers. */
   unnamedVolumes?: ReadonlyMap<string, readonly LiveVolume[]>;
+  /** The name of the service in which this program runs. */
+  ownService?: string | undefined;
   records?: RestoreRecord[];
   /** The configured engines that were not reached, as text for messages. */
   unreached: readonly string[];
@@ -116,6 +118,8 @@ export interface TaskTrouble {
   rejection: string | undefined;
   /** A task has failed, and its successor has not run for long. Only `watchStarts` can tell whether it recovers. */
   hasCrashed: boolean;
+  /** Why tasks of another release still run. */
+  outdated?: string | undefined;
 }
 
 /** Facts about the target that take extra requests to find out. */
@@ -231,6 +235,7 @@ export const BLOCKER_CODES = {
   pathMissing: 'pathMissing',
   otherKind: 'otherKind',
   halfRestored: 'halfRestored',
+  stackIncomplete: 'stackIncomplete',
   notInSafetyBackup: 'notInSafetyBackup',
 } as const;
 

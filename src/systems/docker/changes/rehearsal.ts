@@ -3,17 +3,21 @@ import type { Definition } from '../archive/layout';
 import { answeredYes, cannotRestore, BLOCKER_CODES, type Decision } from './model';
 
 /**
- * The answer that makes a restore skip containers, their networks and their mounted files. Rehearsals set it, because
- * their containers could reach what the real ones use, and the files would be written on this machine.
+ * The answer with which a rehearsal skips containers, their networks and their mounted files. Its containers could reach
+ * what the real ones use, and the files would be written on this machine.
  */
-export const WITHOUT_CONTAINERS = 'withoutContainers';
+export const WITHOUT_CONTAINERS = 'rehearsal';
+
+export function isRehearsal(choices: RestoreChoices): boolean {
+  return answeredYes(choices, WITHOUT_CONTAINERS);
+}
 
 /** Returns the decision for an object that a rehearsal skips, or undefined if it is not skipped. */
 export function skippedInRehearsal(
   { kind, node }: Definition,
   choices: RestoreChoices,
 ): Decision | undefined {
-  if (node === undefined || kind === 'volume' || !answeredYes(choices, WITHOUT_CONTAINERS)) {
+  if (node === undefined || kind === 'volume' || !isRehearsal(choices)) {
     return undefined;
   }
   const reason =

@@ -14,6 +14,7 @@ import { buildPauseRules } from '../data/pause/pauseRules';
 import type { LiveVolume, RestoreTarget, TargetNode } from './model';
 import { specLabels } from '../objects/labels';
 import { subnetsOf } from '../objects/networks';
+import { findOwnContainerIds } from '../cluster/ownContainer';
 
 /** The target's current state, and the engine of each reachable node. */
 export interface LiveTarget {
@@ -54,6 +55,10 @@ export async function readTarget(
     );
     for (const service of services) addUser(taskNodes, service, engineNodeName(engine, nodes));
   }
+  const ownIds = await findOwnContainerIds();
+  const ownContainer = listings
+    .flatMap(({ listed }) => listed)
+    .find(({ Id }) => ownIds.some((id) => Id.startsWith(id)));
   const targetNodes = swarm ? swarmNodes(definitions, engines) : standaloneNodes(reached);
   // The objects of a node that is down say so themselves.
   const unreached = reached.unreached.filter(
@@ -79,6 +84,7 @@ export async function readTarget(
     volumeUsers,
     taskNodes,
     unnamedVolumes,
+    ownService: ownContainer?.Labels?.['com.docker.swarm.service.name'],
     records,
     unreached: unreached.map(({ where, node, reason }) => `${node ?? where}: ${reason}`),
   };

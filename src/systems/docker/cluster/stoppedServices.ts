@@ -3,7 +3,8 @@ import * as z from 'zod';
 import { fixedPauses, retry } from '../../../core/util/retry';
 import { counted } from '../../../text/figures';
 import { parseJson } from '../../../core/util/parseJson';
-import { textAt } from '../../shared/jsonValues';
+import { shellWord } from '../../../text/escape';
+import { listAt, objectAt, textAt, type JsonObject } from '../../shared/jsonValues';
 import { callEngine } from '../engine/callEngine';
 import type { DockerEngine } from '../engine/engine';
 import { isStatus, unlessNotFound } from '../engine/errors';
@@ -18,6 +19,8 @@ import {
 
 /** The label of a service that was scaled to zero by a restore, or by a backup of an earlier release. */
 export const STOPPED_LABEL = 'cluster-backup.held';
+/** Takes the place of a run in the label of a service that has no tasks because it had finished. Nothing restarts it. */
+export const FINISHED_STOPPER = 'finished';
 /** A constraint that no node meets, used to stop a global service. */
 const STOP_CONSTRAINT = 'node.labels.cluster-backup.held == nowhere';
 
@@ -40,11 +43,18 @@ function parseStopLabel(
   return parseJson(text, stopLabelSchema);
 }
 
+/** Returns who has scaled a service to zero, if anyone has. */
+export function stopperOf(service: unknown): string | undefined {
+  const text = textAt(service, 'Spec', 'Labels', STOPPED_LABEL);
+  return text === undefined ? undefined : (parseJson(text, stopLabelSchema)?.by ?? '');
+}
+
 /** A warning for each service that is still scaled to zero. */
 export function stoppedServiceWarnings(services: readonly SwarmService[]): string[] {
   return services.flatMap(({ Spec }) => {
     if (Spec.Labels?.[STOPPED_LABEL] === undefined) return [];
     const stopLabel = parseStopLabel(Spec.Labels);
+    if (stopLabel?.by === FINISHED_STOPPER) return [];
     const since = stopLabel === undefined ? '' : ` since ${stopLabel.since}`;
     const before =
       typeof stopLabel?.replicas !== 'number'
@@ -55,8 +65,6 @@ export function stoppedServiceWarnings(services: readonly SwarmService[]): strin
     ];
   });
 }
-
-type JsonObject = Record<string, unknown>;
 
 /** The pause before retrying an update that conflicted with another one. */
 const RETRY_DELAY_MS = 250;
@@ -74,14 +82,15 @@ type SpecChange = (spec: JsonObject, value: JsonObject) => JsonObject | undefine
  */
 function assertNotStopped({ Spec }: SwarmService, holder: string): void {
   const { since, by } = parseStopLabel(Spec.Labels) ?? {};
-  if (Spec.Labels?.[STOPPED_LABEL] === undefined || by === holder) return;
+  if (Spec.Labels?.[STOPPED_LABEL] === undefined || by === holder || by === FINISHED_STOPPER)
+    return;
   throw swarmErrors.busy({
     message: `Service ${Spec.Name} has been stopped by another run${since === undefined ? '' : ` that began at ${since}`}.`,
   });
 }
 
 /**
- * Scales a service to zero and labels it, in one update. A global service gets a constraint that no node meets.
+ * Scales a service to zero and labels it, in one update.
  *
  * @returns false if the service no longer exists or is already at zero
  * @throws `swarm.busy` if another run has stopped it
@@ -96,22 +105,36 @@ export async function stopService(
     engine,
     id,
     (spec, value) => {
-      const service = serviceSchema.parse(value);
-      const { Spec } = service;
-      assertNotStopped(service, stopLabel.by);
-      const isGlobal = Spec.Mode?.Global !== undefined;
-      const replicas = isGlobal ? null : Number(Spec.Mode?.Replicated?.Replicas ?? 1);
-      if (replicas === 0) return undefined;
-      const label = JSON.stringify({ ...stopLabel, replicas } satisfies StopLabel);
-      const labelled = { ...spec, Labels: { ...Spec.Labels, [STOPPED_LABEL]: label } };
-      return isGlobal
-        ? withConstraints(labelled, (all) =>
-            all.includes(STOP_CONSTRAINT) ? all : [...all, STOP_CONSTRAINT],
-          )
-        : withReplicas(labelled, 0);
+      assertNotStopped(serviceSchema.parse(value), stopLabel.by);
+      return asStopped(spec, stopLabel);
     },
     signal,
   );
+}
+
+/** Returns a spec without tasks, whose label has its replicas. Undefined if it has no tasks anyway. */
+export function asStopped(spec: JsonObject, stopLabel: Omit<StopLabel, 'replicas'>) {
+  const stopped = withoutTasks(spec);
+  const label = JSON.stringify({ ...stopLabel, replicas: replicasOf(spec) } satisfies StopLabel);
+  return stopped && { ...stopped, Labels: { ...objectAt(spec, 'Labels'), [STOPPED_LABEL]: label } };
+}
+
+/** A global service gets a constraint that no node meets. Returns undefined if the spec has no tasks anyway. */
+export function withoutTasks(spec: JsonObject): JsonObject | undefined {
+  const replicas = replicasOf(spec);
+  if (replicas !== null) return replicas === 0 ? undefined : withReplicas(spec, 0);
+  if (listAt(spec, 'TaskTemplate', 'Placement', 'Constraints').includes(STOP_CONSTRAINT))
+    return undefined;
+  return withConstraints(spec, (all) => [...all, STOP_CONSTRAINT]);
+}
+
+/** Returns the command that reverses `withoutTasks`. */
+export function startCommand(name: string, spec: JsonObject): string | undefined {
+  const replicas = replicasOf(spec);
+  if (replicas === 0) return undefined;
+  return replicas === null
+    ? `docker service update --constraint-rm ${shellWord(STOP_CONSTRAINT)} ${shellWord(name)}`
+    : `docker service scale ${shellWord(`${name}=${replicas}`)}`;
 }
 
 /**
@@ -132,13 +155,15 @@ export async function restartService(
     entry.id,
     (spec, value) => {
       const { Spec } = serviceSchema.parse(value);
-      return isStoppedBy(Spec.Labels, run) ? restartedSpec(spec, Spec, entry.replicas) : undefined;
+      return isStoppedBy(Spec.Labels, run) ? restartedSpec(spec, entry.replicas) : undefined;
     },
     signal,
   );
   // `docker service rollback` would return to the stopped state. The engine keeps only one previous spec, so the
   // original previous spec is lost. A second update without changes at least makes it equal to the current one.
+  // A job would run once more.
   const wasStoppedInPreviousSpec = (value: JsonObject) =>
+    value.JobStatus === undefined &&
     isStoppedBy(previousSchema.parse(value).PreviousSpec?.Labels, run);
   await updateService(
     engine,
@@ -163,26 +188,21 @@ export async function constrainService(
   await updateService(engine, id, (spec) => withConstraints(spec, replace), signal);
 }
 
-function restartedSpec(
-  spec: JsonObject,
-  { Labels, Mode }: SwarmService['Spec'],
-  replicas = parseStopLabel(Labels)?.replicas,
-): JsonObject {
+function restartedSpec(spec: JsonObject, replicas?: number | null): JsonObject {
+  const { Labels } = labelledSchema.parse(spec);
   const { [STOPPED_LABEL]: _, ...labels } = Labels ?? {};
   const restarted = withConstraints({ ...spec, Labels: labels }, (all) =>
     all.filter((constraint) => constraint !== STOP_CONSTRAINT),
   );
-  const isAtZero = Number(Mode?.Replicated?.Replicas ?? 1) === 0;
-  return isAtZero && typeof replicas === 'number' ? withReplicas(restarted, replicas) : restarted;
+  const before = replicas ?? parseStopLabel(Labels)?.replicas;
+  const isAtZero = replicasOf(spec) === 0;
+  return isAtZero && typeof before === 'number' ? withReplicas(restarted, before) : restarted;
 }
 
 /** Returns a service as it is after `restartService`. */
-export function asRestarted(service: JsonObject): JsonObject {
-  if (textAt(service, 'Spec', 'Labels', STOPPED_LABEL) === undefined) return service;
-  return {
-    ...service,
-    Spec: restartedSpec(service.Spec as JsonObject, serviceSchema.parse(service).Spec),
-  };
+export function asRestarted(service: Record<string, unknown>): Record<string, unknown> {
+  if (stopperOf(service) === undefined) return service;
+  return { ...service, Spec: restartedSpec(objectAt(service, 'Spec')) };
 }
 
 const previousSchema = z.looseObject({ PreviousSpec: labelledSchema.nullish() });
@@ -213,7 +233,7 @@ async function updateService(
       objectSchema,
     );
     const { Version } = serviceSchema.parse(value);
-    const spec = change(value.Spec as JsonObject, value);
+    const spec = change(objectAt(value, 'Spec'), objectAt(value));
     if (spec === undefined) return false;
     await callEngine(
       engine,
@@ -237,9 +257,20 @@ async function updateService(
   return (await unlessNotFound(retry(update, policy, signal))) ?? false;
 }
 
+/** Returns the number of tasks that a spec asks for, or null if that depends on the nodes. */
+function replicasOf(spec: JsonObject): number | null {
+  const { Global, GlobalJob, Replicated, ReplicatedJob } = objectAt(spec, 'Mode');
+  if (Global ?? GlobalJob) return null;
+  const { TotalCompletions, MaxConcurrent } = objectAt(ReplicatedJob);
+  return Number(objectAt(Replicated).Replicas ?? TotalCompletions ?? MaxConcurrent ?? 1);
+}
+
 function withReplicas(spec: JsonObject, replicas: number): JsonObject {
-  const mode = spec.Mode as { Replicated?: JsonObject } | undefined;
-  return { ...spec, Mode: { ...mode, Replicated: { ...mode?.Replicated, Replicas: replicas } } };
+  const { Replicated, ReplicatedJob } = objectAt(spec, 'Mode');
+  const Mode = ReplicatedJob
+    ? { ReplicatedJob: { ...objectAt(ReplicatedJob), TotalCompletions: replicas } }
+    : { Replicated: { ...objectAt(Replicated), Replicas: replicas } };
+  return { ...spec, Mode };
 }
 
 /** Returns the spec itself if no constraint is added or removed, so that it gets no empty placement. */

@@ -35,6 +35,7 @@ import {
 import { asReleased } from './heldState';
 import { isHelperVolume } from '../helperContainers/helperContainers';
 import { isRecordVolume, recordsIn } from './recordVolumes';
+import { withFinished } from './finishedServices';
 
 /** Docker creates these networks on every node, and reserves their names (moby `runconfig`, `daemon/network`). */
 const PREDEFINED_NETWORKS: ReadonlySet<string> = new Set([
@@ -238,7 +239,7 @@ async function readSwarmObjects(engine: DockerEngine, signal: AbortSignal) {
       .map((value) => toDefinition('network', parseName(value.Name), value, value.Labels)),
     ...named('secret', secrets.map(withoutSecretValue)),
     ...named('config', configs),
-    ...named('service', services),
+    ...(await withFinished(named('service', services), engine, signal)),
   ];
   return { definitions, nodes, networks };
 }

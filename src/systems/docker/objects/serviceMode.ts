@@ -1,4 +1,4 @@
-import { objectAt } from '../../shared/jsonValues';
+import { objectAt, textAt } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
 
 const MODES = [
@@ -14,4 +14,20 @@ export function modeText(definition: Definition): string {
 
 export function isJob(definition: Definition): boolean {
   return modeText(definition).endsWith('job');
+}
+
+/** The member that we add to a service that can finish: whether it has. */
+export const FINISHED = 'Finished';
+
+export function restartConditionOf({ value }: Definition): string {
+  return textAt(value, 'Spec', 'TaskTemplate', 'RestartPolicy', 'Condition') ?? 'any';
+}
+
+export function canFinish(service: Definition): boolean {
+  return isJob(service) || restartConditionOf(service) !== 'any';
+}
+
+/** Docker runs such a service again if it is scaled up. So it is never stopped. */
+export function isFinished(service: Definition | undefined): boolean {
+  return service?.value[FINISHED] === true;
 }

@@ -33,7 +33,7 @@ import {
   type RestoreSource,
 } from '../changes/model';
 import { nameUnnamedVolumes, servicesToName } from './volumes/nameVolumes';
-import { emptyPlanning, planObjects } from './plan/planner';
+import { draftObjects, emptyPlanning, planObjects } from './plan/planner';
 import { readTarget, type LiveTarget, ownPortsOf } from '../changes/target';
 import { unnamedVolumesByService } from '../changes/unnamed';
 import { VolumeRecords, compareVolumes } from './volumes/volumeState';
@@ -55,6 +55,7 @@ import { addLoadedBytes, loadNotices } from '../changes/loads';
 import { withShareNodes } from '../changes/shares';
 import { withTargetStorage } from './places/targetStorage';
 import type { ResolvedRequest } from './request';
+import { finishedNotices, keptStoppedNotices } from './plan/idleNotices';
 
 /**
  * Plans the restore of whole objects. It changes nothing, except for temporary containers that look at volumes and
@@ -92,6 +93,8 @@ export async function planSelection(
     ...loadNotices(changes, input),
     ...restorePlanNotices(input, changes, await advertisableAddresses(reached, context)),
     ...projectNotices(changes, emptyPlanning(input)),
+    ...finishedNotices(changes, emptyPlanning(input)),
+    ...keptStoppedNotices(changes, emptyPlanning(input)),
     ...splitDataNotices(changes, emptyPlanning(input)),
     ...keptServiceNotices(changes, emptyPlanning(input)),
     ...(await notWorkingNotices(swarm, { changes, data, facts: input.facts }, context)),
@@ -141,16 +144,16 @@ async function buildPlan(
     helpers,
     cachedReads: previousReads,
   };
-  const unread = planObjects(first);
+  const unread = draftObjects(first);
   const { states: contents, ...volumes } = await compareVolumes(unread, comparison, context);
   const targets = new TargetFolders(input, live, { swarm, helpers, signal: context.signal });
   const { folders, ...paths } = await compareFolders(unread, { ...comparison, targets }, context);
   const cachedReads = { ...volumes.cachedReads, ...paths.cachedReads };
   input = { ...input, facts: { ...input.facts, folders } };
   input = withNamedVolumes(input, contents);
-  const second = planObjects({ ...input, facts: { ...input.facts, contents } });
+  const second = draftObjects({ ...input, facts: { ...input.facts, contents } });
   const definitions = new Map(source.definitions.map((one) => [one.id, one]));
-  const troubles = await findTroubles(second, live, context);
+  const troubles = await findTroubles(second, input.source, live, context);
   const needingImages = second.filter(
     (change) => isActiveChange(change) || troubles.get(change.id)?.rejection !== undefined,
   );
@@ -229,7 +232,7 @@ function locateContainerImages(
 /** Returns the input with names for the unnamed volumes that need one, given these content states. */
 function withNamedVolumes(input: PlanInput, contents: TargetFacts['contents']): PlanInput {
   if (unnamedVolumesByService(input.source).size === 0) return input;
-  const changes = planObjects({ ...input, facts: { ...input.facts, contents } });
+  const changes = draftObjects({ ...input, facts: { ...input.facts, contents } });
   return { ...input, source: nameUnnamedVolumes(input, servicesToName(input, changes)) };
 }
 
@@ -262,9 +265,8 @@ export function safetyBackupScope(
   ].map(selectorOfId);
   if (saved.length === 0) return { parts: ['definitions'] };
   const objects = changes
-    .filter(
-      (one) => one.chosen && one.action === 'update' && !ofData(one) && !changesOnlyState(one),
-    )
+    .filter((change) => isActiveChange(change) && change.action !== 'create')
+    .filter((change) => !ofData(change) && !changesOnlyState(change))
     .map(({ kind, name, target }) => ({ kind, name: target ?? name }));
   const has = (wanted: string) => saved.some(({ kind }) => kind === wanted);
   return {

@@ -5,7 +5,7 @@ import {
   rewordError,
   throwIfCancelled,
 } from '../../../core/errors';
-import { isOnShare, stopsOf } from '../../../core/model/changeGuards';
+import { isOnShare } from '../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../core/model/plan';
 import type { ChangeResult } from '../../../core/model/model';
 import type { RunContext } from '../../../core/ports';
@@ -28,17 +28,12 @@ import { applyNetwork } from '../swarm/restore/applyNetwork';
 import {
   applySecretOrConfig,
   applyNode,
-  applyService,
   createSwarm,
-  serviceDependencies,
-  targetIds,
-  TargetNames,
   updateSwarm,
 } from '../swarm/restore/applyObjects';
 import { namedServices, nameUnnamedVolumes } from './volumes/nameVolumes';
 import { checkApplied, equalObjects, reportLostNodes, reportUnnamedMounts } from './apply/results';
 import { reportTasks } from './apply/reportTasks';
-import { placeService } from '../swarm/restore/placement';
 import { readTarget } from '../changes/target';
 import type { ChangeTask } from '../changes/changeTask';
 import { definitionId, isPlainContent } from '../archive/layout';
@@ -52,16 +47,16 @@ import type { ApplyRequest } from './request';
 import { Lanes, type LaneStep } from './lanes';
 import { withShareNodes } from '../changes/shares';
 import { withPlannedShares } from './places/targetStorage';
+import { ServiceRun } from './apply/serviceRun';
 
 /** One run of a restore. */
 class RestoreRun extends RunState {
   private readonly containers = new ContainerRun(this);
+  private readonly services = new ServiceRun(this);
   private readonly files = new FileRun(this);
   private readonly images = new ImageRun(this);
   private readonly databases = new DatabaseRun(this);
   private readonly lanes = new Lanes(this.context);
-  /** The services that were stopped for a change, and may start again. */
-  private readonly released: { change: string; name: string }[] = [];
   /** Set when the backup's head has been read. */
   private restic!: NodeRestic;
   /** The IDs of the chosen objects that needed no write. */
@@ -82,11 +77,11 @@ class RestoreRun extends RunState {
           await this.databases.failUnloaded();
           throwIfCancelled(this.context.signal);
           await this.files.restore();
+          await this.services.changeStopped();
           await this.completeWrites();
           await this.request.replacement.settle();
           await this.readTargetAgain();
-          await this.restoreServices();
-          await this.releaseServices();
+          await this.services.restore();
           await this.containers.restore();
         },
       });
@@ -233,77 +228,21 @@ class RestoreRun extends RunState {
     }
   }
 
-  /** Services that were updated have started with their update. */
-  private async releaseServices(): Promise<void> {
-    const { replacement } = this.request;
-    const stopped = this.active.flatMap((change) => stopsOf(change).stops ?? []);
-    const names = [...new Set([...stopped, ...this.moved])];
-    const problems = await replacement.release(names.map((name) => definitionId('service', name)));
-    for (const volume of this.active.filter(({ kind }) => kind === 'volume')) {
-      for (const name of stopsOf(volume).stops ?? []) {
-        const id = definitionId('service', name);
-        if (problems.has(id) || replacement.waitsFor({ id, places: [] }).length > 0) continue;
-        this.released.push({ change: volume.id, name });
-      }
-    }
-  }
-
-  /** Restores the services, which depend on everything else. Runs after the whole backup has been verified. */
-  private async restoreServices(): Promise<void> {
-    const { source, request, planning } = this;
-    const services = this.active.filter(({ kind }) => kind === 'service');
-    if (services.length === 0) return;
-    const names = new TargetNames(request.changes);
-    const ids = targetIds(source, this.live, names, request.choices);
-    for (const change of services) {
-      const needed = serviceDependencies(this.definition(change.id), source);
-      // Only failed changes count: the plan has already found that the service works without objects that can't be
-      // restored.
-      const failed = needed.find(
-        (id) => this.active.some((one) => one.id === id) && this.results.failure(id) !== undefined,
-      );
-      if (failed !== undefined) {
-        this.results.notReached(
-          change.id,
-          `${failed} failed: ${this.results.failure(failed) ?? ''}`,
-        );
-      }
-      const id = definitionId('service', change.target ?? change.name);
-      if (this.waitsForData({ ...this.definition(change.id), id }, change)) continue;
-      const definition = placeService(this.definition(change.id), planning).placed;
-      await this.applyChange(change, () =>
-        applyService({ ...this.changeTask(change), definition }, ids),
-      );
-    }
-  }
-
   private async verifyRestored(): Promise<void> {
     const { source, active, results, context } = this;
+    // Until its update has ended, Swarm can revert a service.
+    const notWorking = await reportTasks(this);
     context.progress({ phase: 'Checking the restored objects' });
     await this.readTargetAgain();
     const moved = new Set([...this.moved].map((name) => definitionId('service', name)));
     const equal = this.equalAtFirst.filter((id) => !moved.has(id));
     checkApplied(this.comparison, active, equal, results);
-    const notWorking = await reportTasks(this);
-    for (const { change, name } of this.released) {
+    for (const { change, name } of this.services.released) {
       if (!notWorking.includes(name))
         results.appendMessage(change, `The service ${name} was started again.`);
     }
     reportUnnamedMounts(source, active, results);
     reportLostNodes(this.planning, results);
-  }
-
-  private changeTask(change: PlannedChange): ChangeTask {
-    const { source, live, context, request } = this;
-    const manager = live.reached.manager?.engine;
-    if (manager === undefined) {
-      throw coreErrors.planChanged({ message: 'No manager of the swarm is connected any more.' });
-    }
-    const { id, kind } = change;
-    const { choices, payloads } = request;
-    const payload = kind === 'secret' ? (payloads[id] ?? source.secrets[id]) : undefined;
-    const definition = this.definition(id);
-    return { change, definition, source, live, manager, choices, secretValue: payload, context };
   }
 }
 

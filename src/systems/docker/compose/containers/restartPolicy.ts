@@ -1,22 +1,7 @@
-import { textAt, valueAt } from '../../../shared/jsonValues';
 import type { ContainerState } from '../../inventory/heldState';
 import { callEngine } from '../../engine/callEngine';
 import type { NodeEngine } from '../../cluster/engines';
 import { unlessNotFound } from '../../engine/errors';
-import { isContainerRunning } from '../../objects/containers/createRequest';
-
-/**
- * Returns the restart policy that a stopped container needs so that it does not start with its engine. Undefined if its
- * own is enough.
- */
-export function policyToStayStopped(container: unknown): string | undefined {
-  const policy = textAt(container, 'HostConfig', 'RestartPolicy', 'Name');
-  if (policy === 'always') return 'unless-stopped';
-  // Being stopped can end a container with an error.
-  const mayHaveFailed =
-    isContainerRunning(container) || valueAt(container, 'State', 'ExitCode') !== 0;
-  return policy === 'on-failure' && mayHaveFailed ? 'no' : undefined;
-}
 
 /** The request is not cancellable, because its result would be unknown. */
 const UPDATE_TIMEOUT_MS = 60_000;

@@ -8,12 +8,12 @@ export const RUNNING = 'State.Running';
 export const SECOND_WRITER = 'secondWriter';
 /** The code of a container that is created, but not started, because a folder of it stays in conflict. */
 export const DATA_NOT_RESTORED = 'dataNotRestored';
-/** The code of a project's container that the backup does not contain. It is stopped. */
-export const NOT_IN_BACKUP = 'notInBackup';
+/** The code of a container that the user keeps stopped. */
+export const KEPT_STOPPED = 'keptStopped';
 
 /** Whether the plan keeps a container from running. */
 export function isHeldBack({ code }: PlannedChange): boolean {
-  return code === SECOND_WRITER || code === DATA_NOT_RESTORED;
+  return code === SECOND_WRITER || code === DATA_NOT_RESTORED || code === KEPT_STOPPED;
 }
 
 /** Whether a change starts or stops an existing container, and does nothing else. */

@@ -37,6 +37,10 @@ export class StartConditions {
     this.#unstarted.add(member);
   }
 
+  isUnstarted(member: Member): boolean {
+    return this.#unstarted.has(member);
+  }
+
   /** Returns why a container can't start, or undefined as soon as it can. */
   async obstacleOf(member: Member): Promise<string | undefined> {
     const candidates = this.members.filter((one) => member.isRenamed || !one.isRenamed);

@@ -10,6 +10,7 @@ import { isInRestoredFolder } from '../../changes/decideFolder';
 import { HOSTNAME, needsSavedHostname } from '../../changes/hostnames';
 import { shortListText } from '../../changes/decideNetwork';
 import {
+  answeredYes,
   cannotRestore,
   BLOCKER_CODES,
   createUnlessBlocked,
@@ -24,7 +25,7 @@ import { blockedFiles, nodePathKey } from '../files/decideFile';
 import { halfRestoredBlockers } from './halfRestored';
 import { bindMounts } from '../../objects/containers/facts';
 import { mountedFileName } from '../../objects/mountedFiles';
-import { isTransient, containerLabels } from '../../objects/containers/order';
+import { isTransient, containerLabels, requiredContainers } from '../../objects/containers/order';
 import { portableContainerBody } from '../../objects/containers/portable';
 import {
   referencedContainers,
@@ -44,6 +45,7 @@ import { conflictPolicyOf } from '../../../../core/model/restoreChoices';
 import {
   DATA_NOT_RESTORED,
   displacesContainer,
+  KEPT_STOPPED,
   recreatesVolume,
   RUNNING,
   SECOND_WRITER,
@@ -52,6 +54,7 @@ import { isAwaitedBy, keepsRunning } from './dependsOn';
 import { secondWriterReason } from './secondWriter';
 import { makesWay } from './selection';
 import { unrestoredDataReason } from './unrestoredData';
+import { isKeptStopped, RUN_FINISHED } from '../../changes/idlePrograms';
 
 const REPLACE_REASON =
   'The existing container is stopped, and removed once the new one has been started.';
@@ -81,7 +84,12 @@ export function decideContainer(definition: Definition, planning: Planning): Dec
     ...imageBlockers(definition, planning),
   ];
   const existing = planning.findLive('container', name, node.name);
+  const keptStopped = keptStoppedReason(definition, planning);
   const create = (target: string): Decision => {
+    if (keptStopped !== undefined) {
+      const decision = createUnlessBlocked(blockers(target), planning, keptStopped);
+      return decision.action === 'create' ? { ...decision, code: KEPT_STOPPED } : decision;
+    }
     const writer = secondWriterReason(definition, target, naming, planning);
     const isNew = existing === undefined && target === name;
     const held = writer ?? (isNew ? unrestoredDataReason(definition, planning) : undefined);
@@ -129,6 +137,7 @@ export function decideContainer(definition: Definition, planning: Planning): Dec
     keepsRunning(definition) &&
     !isContainerRunning(existing?.value);
   if (!isStopped) return decision;
+  if (keptStopped !== undefined) return { ...decision, code: KEPT_STOPPED, reason: keptStopped };
   if (conflictPolicyOf(planning.choices, definition.id) !== 'replace') {
     return { ...decision, reason: 'It is stopped. To start it, restore with "replace".' };
   }
@@ -144,13 +153,27 @@ export function decideContainer(definition: Definition, planning: Planning): Dec
   return { action: 'update', differences: [RUNNING], reason: 'It is stopped, and is started.' };
 }
 
+/** Says why a container is not started, if the user keeps it stopped, or one that it needs. */
+function keptStoppedReason(container: Definition, planning: Planning): string | undefined {
+  const { choices, source } = planning;
+  if (isKeptStopped(container, choices)) return 'It is kept stopped.';
+  const needed = requiredContainers(
+    container,
+    source.definitions.filter(keepsRunning),
+    source.names.container ?? new Map<string, string>(),
+  ).find(({ id }) => planning.changeOf(id)?.code === KEPT_STOPPED);
+  return needed && `It is not started, because it needs ${needed.name}.`;
+}
+
 /** Says why a container does not run after the restore. */
-function idleNote(container: Definition, { source }: Planning): string | undefined {
+function idleNote(container: Definition, { source, choices }: Planning): string | undefined {
   if (keepsRunning(container)) return undefined;
   if (isContainerRunning(container.value)) return 'It is from "compose run", so it is not started.';
-  return isAwaitedBy(container, source.definitions.filter(keepsRunning))
+  if (!isAwaitedBy(container, source.definitions.filter(keepsRunning)))
+    return 'It was stopped, so it is not started.';
+  return answeredYes(choices, RUN_FINISHED)
     ? 'It had completed. It runs again before a container that waits for that is started.'
-    : 'It was stopped, so it is not started.';
+    : 'It had completed, so it does not run again.';
 }
 
 /** Lists the volumes and containers that get a new identity, which an existing container can't follow. */
@@ -217,13 +240,13 @@ function missingDependencies(definition: Definition, planning: Planning): Object
 
 /** Finds ports that are already published on the same machine. */
 function takenPorts(
-  { value }: Definition,
+  container: Definition,
   target: string,
   node: TargetNode,
   planning: Planning,
 ): ObjectBlocker[] {
-  if (!keepsRunning({ value })) return [];
-  const ports = publishedPorts(value);
+  if (!keepsRunning(container) || isKeptStopped(container, planning.choices)) return [];
+  const ports = publishedPorts(container.value);
   const found = planning.target.definitions.flatMap((live) => {
     if (live.kind !== 'container' || live.node !== node.name || live.name === target) return [];
     if (makesWay(live, planning)) return [];

@@ -13,11 +13,10 @@ import {
   changesOnlyState,
   DATA_NOT_RESTORED,
   displacesContainer,
-  NOT_IN_BACKUP,
   SECOND_WRITER,
   writesData,
 } from './changeKinds';
-import { isAwaitedBy, keepsRunning } from './dependsOn';
+import { keepsRunning } from './dependsOn';
 import { laterComposeFiles } from './laterFiles';
 import { localChanges, type LocalChange, stoppedIds } from './stops';
 import { withFixedSubnets } from '../../changes/subnets';
@@ -39,8 +38,8 @@ export function projectNotices(changes: readonly PlannedChange[], planning: Plan
       ({ id, kind }) => kind === 'container' && ids.includes(id),
     );
   });
-  const surplus = changes.filter((one) => one.code === NOT_IN_BACKUP && isActiveChange(one));
-  const restarted = stopped.filter(({ id }) => !surplus.some((one) => one.id === id));
+  const deleted = changes.filter((change) => change.action === 'delete' && isActiveChange(change));
+  const restarted = stopped.filter(({ id }) => !deleted.some((change) => change.id === id));
   const attached = attachedContainers(local, planning);
   const created = local.flatMap(({ change, definition }) =>
     change.kind === 'container' && !changesOnlyState(change) ? definition : [],
@@ -63,13 +62,6 @@ export function projectNotices(changes: readonly PlannedChange[], planning: Plan
       'Containers are stopped during the restore',
       restarted.map(nameOf),
       `They start again in the order of their dependencies${restarted.some(({ value }) => isOneOff(value)) ? ', except those of "compose run"' : ''}.`,
-    ),
-    line(
-      info,
-      'swarm.containersLeftStopped',
-      'Containers that are not in the backup are stopped',
-      surplus.map(nameOf),
-      'They are not deleted, and do not start again.',
     ),
     line(
       warning,
@@ -100,13 +92,6 @@ export function projectNotices(changes: readonly PlannedChange[], planning: Plan
         change.code === SECOND_WRITER ? (change.target ?? change.name) : [],
       ),
       'The plan gives the reason for each.',
-    ),
-    line(
-      info,
-      'swarm.runAgain',
-      'Containers that had completed run again',
-      chosen.filter((one) => isAwaitedBy(one, starting)).map(nameOf),
-      'Others wait for that, as with "docker compose up".',
     ),
     line(
       info,

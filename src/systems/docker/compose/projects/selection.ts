@@ -1,16 +1,12 @@
-import type { ItemSelector, RestoreChoices } from '../../../../core/model/model';
+import type { RestoreChoices } from '../../../../core/model/model';
 import { conflictPolicyOf, isChosen, selectorOf } from '../../../../core/model/restoreChoices';
 import { defined } from '../../../../core/util/defined';
 import type { Definition } from '../../archive/layout';
 import { isContainerRunning } from '../../objects/containers/createRequest';
-import { isTransient } from '../../objects/containers/order';
-import { policyToStayStopped } from '../containers/restartPolicy';
+import { isMadeByCompose, isOneOff, isTransient } from '../../objects/containers/order';
+import { mayDelete, selectsWholeStack } from '../../changes/replacedStacks';
 import type { Planning, RestoreSource } from '../../changes/model';
 import { resolveBackupScope } from '../../inventory/scope';
-
-function selectsProject(only: readonly ItemSelector[] | undefined, project: string | undefined) {
-  return only?.some(({ kind, name }) => kind === 'stack' && name === project) ?? true;
-}
 
 /** Adds what the containers of the selected projects need, as a backup of these projects does. */
 export function withProjectNeeds(
@@ -29,7 +25,7 @@ export function withProjectNeeds(
   return { ...choices, only: [...only, ...needed.map(selectorOf)] };
 }
 
-function isSelected(definition: Definition, choices: RestoreChoices): boolean {
+export function isSelected(definition: Definition, choices: RestoreChoices): boolean {
   return isChosen(choices, {
     ...definition,
     ...defined({ group: definition.stack }),
@@ -51,11 +47,8 @@ export function savedContainers(planning: Planning, node: string | undefined): D
 
 /** Whether the project of an existing container is replaced as a whole, so that it ends as it is in the backup. */
 export function isInReplacedProject({ stack, node }: Definition, planning: Planning): boolean {
-  const { source, choices } = planning;
-  if (stack === undefined) return false;
-  if (!selectsProject(choices.only, stack) || !selectsProject(source.manifest.only, stack)) {
-    return false;
-  }
+  const { choices } = planning;
+  if (stack === undefined || !selectsWholeStack(planning, stack)) return false;
   const saved = savedContainers(planning, node).filter((one) => one.stack === stack);
   return (
     saved.length > 0 &&
@@ -68,19 +61,25 @@ export function isInReplacedProject({ stack, node }: Definition, planning: Plann
   );
 }
 
-/** Whether a container was added to a replaced project after the backup, and runs or would start with its engine. */
-export function isSurplus(live: Definition, planning: Planning): boolean {
+/** Whether a container was added to a replaced project after the backup. What `compose run` has left does not count. */
+export function isAddedContainer(live: Definition, planning: Planning): boolean {
   return (
-    (isContainerRunning(live.value) || policyToStayStopped(live.value) !== undefined) &&
+    live.kind === 'container' &&
+    isMadeByCompose(live.value) &&
+    (isContainerRunning(live.value) || !isOneOff(live.value)) &&
     !isTransient(live.value) &&
     isInReplacedProject(live, planning) &&
     !savedContainers(planning, live.node).some(({ name }) => name === live.name)
   );
 }
 
+export function isDeletedContainer(live: Definition, planning: Planning): boolean {
+  return isAddedContainer(live, planning) && mayDelete(live, planning);
+}
+
 /** Whether an existing container has ended by the time that the restored ones start, or is then as in the backup. */
 export function makesWay(live: Definition, planning: Planning): boolean {
-  if (!isContainerRunning(live.value)) return true;
-  const isExcepted = planning.choices.except?.includes(live.id) === true;
-  return !isExcepted && !isTransient(live.value) && isInReplacedProject(live, planning);
+  if (!isContainerRunning(live.value) || isDeletedContainer(live, planning)) return true;
+  const isSaved = savedContainers(planning, live.node).some(({ name }) => name === live.name);
+  return isSaved && !isTransient(live.value) && isInReplacedProject(live, planning);
 }

@@ -1,13 +1,14 @@
 /** The pass over a plan's changes that decides which containers and services are stopped for them. */
 import { stopsOf } from '../../../../core/model/changeGuards';
-import type { EngineObjectChange, Stops } from '../../../../core/model/changeTypes';
+import type { Stops } from '../../../../core/model/changeTypes';
 import type { PlannedChange } from '../../../../core/model/plan';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { listText } from '../../../../text/figures';
 import { type Definition, definitionId } from '../../archive/layout';
 import { isContainerRunning } from '../../objects/containers/createRequest';
 import { containerVolumes } from '../../objects/containers/references';
-import { policyToStayStopped } from '../containers/restartPolicy';
+import { stackClients } from '../../changes/stackClients';
+import { isDeletedService } from '../../changes/replacedStacks';
 import {
   acceptsBlocker,
   BLOCKER_CODES,
@@ -21,12 +22,15 @@ import { shortListText } from '../../changes/decideNetwork';
 import {
   changesOnlyState,
   displacesContainer,
-  NOT_IN_BACKUP,
   recreatesVolume,
   replacesContainer,
-  RUNNING,
 } from './changeKinds';
-import { isInReplacedProject, isSurplus, liveContainers, savedContainers } from './selection';
+import {
+  isDeletedContainer,
+  isInReplacedProject,
+  liveContainers,
+  savedContainers,
+} from './selection';
 import { attachedTo, canStop, usersOf } from './users';
 
 /** A chosen change to an object of one machine. */
@@ -84,12 +88,13 @@ export function obstacleOf({ change, definition, node }: LocalChange, planning: 
   });
   const kept = containers
     .filter((user) => user.node === node && containerVolumes(user.value).includes(definition.name))
+    .filter((user) => !isDeletedContainer(user, planning))
     .flatMap(({ name }) => (replaced.includes(name) ? [] : name));
   if (kept.length === 0) return undefined;
   return `Its settings differ, so it must be created again, and so must ${shortListText(kept)}. Restore these containers with "replace" too, or remove them.`;
 }
 
-/** Adds to each change what is stopped for it, and adds the changes that stop a project's surplus containers. */
+/** Adds to each change what is stopped for it. */
 export function withStops(
   changes: readonly DefinitionChange[],
   planning: Planning,
@@ -97,7 +102,7 @@ export function withStops(
   const stopping = new Map(
     localChanges(changes, planning).map((local) => [local.change, withOwnStops(local, planning)]),
   );
-  return [...changes.map((one) => stopping.get(one) ?? one), ...surplusChanges(planning)];
+  return changes.map((change) => stopping.get(change) ?? change);
 }
 
 /** Returns the IDs of the services and containers that are stopped for these changes. */
@@ -127,7 +132,13 @@ function withOwnStops<Change extends PlannedChange>(
   planning: Planning,
 ): Change & Stops {
   const { change, definition, node } = local;
-  const { containers, services } = usersOf(change, definition, planning);
+  const { containers, services: users } = usersOf(change, definition, planning);
+  const isInPlace = planning.source.contents.has(change.id) && change.target === undefined;
+  const clients =
+    isInPlace && change.code !== BLOCKER_CODES.volumeInUse
+      ? stackClients(definition, users, planning)
+      : [];
+  const services = [...new Set([...users, ...clients])].sort();
   const running = containers.filter(({ value }) => isContainerRunning(value));
   const affected = new Set(
     change.kind === 'container' ? affectedByContainer(local, planning) : running,
@@ -145,10 +156,14 @@ function withOwnStops<Change extends PlannedChange>(
       container.node === node ? container.name : `${container.node ?? ''}/${container.name}`,
     )
     .sort();
-  const [subject, are] = services.length === 1 ? ['The service', 'is'] : ['The services', 'are'];
+  const restarted = services.filter((name) => {
+    const service = planning.findLive('service', name);
+    return service === undefined || !isDeletedService(service, planning);
+  });
+  const [subject, are] = restarted.length === 1 ? ['The service', 'is'] : ['The services', 'are'];
   const notes = [
     containers.length > 0 && `It is used by ${listText(containers.map(({ name }) => name))}.`,
-    services.length > 0 && `${subject} ${listText(services)} ${are} stopped, and started again.`,
+    restarted.length > 0 && `${subject} ${listText(restarted)} ${are} stopped, and started again.`,
   ].filter(Boolean);
   return {
     ...change,
@@ -177,31 +192,4 @@ function affectedByContainer({ change, definition, node }: LocalChange, planning
     ...(isWhole ? [...replaced, ...possibleClients(definition, node, planning)] : []),
     ...(displacesContainer(change, planning) ? attachedTo(change.name, node, planning) : []),
   ];
-}
-
-function surplusChanges(planning: Planning): EngineObjectChange[] {
-  const isRestorable = ({ id }: Definition) => planning.changeOf(id)?.action !== 'cannot';
-  return planning.target.definitions
-    .filter((one) => one.kind === 'container' && isSurplus(one, planning) && canStop(one, planning))
-    .filter(({ node, stack }) =>
-      savedContainers(planning, node).every((one) => one.stack !== stack || isRestorable(one)),
-    )
-    .map(({ id, name, value, stack = '' }) => ({
-      id,
-      kind: 'container',
-      name,
-      group: stack,
-      groupKind: 'stack',
-      action: 'update',
-      chosen: planning.choices.except?.includes(id) !== true,
-      code: NOT_IN_BACKUP,
-      differences: [RUNNING],
-      reason: surplusReason(policyToStayStopped(value)),
-    }));
-}
-
-function surplusReason(policy: string | undefined): string {
-  const reason = 'It is not in the backup. It is stopped, and not deleted.';
-  if (policy === undefined) return reason;
-  return `${reason} Its restart policy becomes "${policy}", so that it does not start with the engine.`;
 }

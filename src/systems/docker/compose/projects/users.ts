@@ -6,7 +6,7 @@ import { publishedPorts } from '../../objects/containers/ports';
 import { containerNetworks, referencedContainers } from '../../objects/containers/references';
 import { machinePathOf } from '../../objects/folders/folder';
 import { BLOCKER_CODES, type Planning } from '../../changes/model';
-import { isJob } from '../../objects/serviceMode';
+import { isFinished } from '../../objects/serviceMode';
 import { serviceVolumes } from '../../changes/placeIds';
 import {
   dataOverlaps,
@@ -59,10 +59,9 @@ export function usersOf(change: PlannedChange, definition: Definition, planning:
   const known = [...containers, ...services].map(textOf);
   return {
     containers,
-    services: services.flatMap((one) => (isJob(one) ? [] : one.name)).sort(),
+    services: services.flatMap((service) => (isFinished(service) ? [] : service.name)).sort(),
     unstoppable: [
       ...listed.filter((user) => !known.includes(user)),
-      ...services.filter((one) => isJob(one) && listed.includes(textOf(one))).map(textOf),
       ...containers
         .filter((one) => isContainerRunning(one.value) && !canStop(one, planning))
         .map(textOf),

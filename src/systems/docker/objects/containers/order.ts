@@ -17,6 +17,11 @@ export function composeService(value: unknown): string | undefined {
   return labels[PROJECT_LABEL] === undefined ? undefined : labels[SERVICE_LABEL];
 }
 
+/** An image that Compose has built passes the project's label on to the containers of `docker run`, but not this one. */
+export function isMadeByCompose(value: unknown): boolean {
+  return containerLabels(value)[ONE_OFF_LABEL] !== undefined;
+}
+
 /**
  * Sorts containers after their dependencies. Those with fixed addresses come as early as possible, before the engine
  * gives these addresses to others. Other definitions keep their order and come first.

@@ -2,7 +2,6 @@ import { isCancellation, messageOf } from '../../../../core/errors';
 import { stopsOf } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
 import type { PlaceUser } from '../../../../core/model/restoreRecord';
-import { defined } from '../../../../core/util/defined';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { takenAddressText } from '../../objects/containers/addresses';
 import { applyContainer, type NodeChangeTask } from '../../compose/containers/apply';
@@ -19,7 +18,7 @@ import type { RunState } from './runState';
 import { containerStateOf } from '../../inventory/heldState';
 import { containerUser } from '../../compose/projects/hold';
 import { isTransient, sortByDependencies } from '../../objects/containers/order';
-import { policyToStayStopped } from '../../compose/containers/restartPolicy';
+import { awaitDatabases, ownerOf, serversIn } from './awaitDatabases';
 import { removeEngineObject } from '../../helperContainers/helperContainers';
 import { usersToHold } from '../places/plannedData';
 import {
@@ -28,7 +27,7 @@ import {
   displacesContainer,
   isHeldBack,
   SECOND_WRITER,
-  NOT_IN_BACKUP,
+  KEPT_STOPPED,
 } from '../../compose/projects/changeKinds';
 import { StartConditions, type Member } from '../../compose/projects/conditions';
 import { isAwaitedBy, keepsRunning } from '../../compose/projects/dependsOn';
@@ -36,6 +35,7 @@ import { inOrder, startsAfter } from '../../compose/projects/inOrder';
 import { liveMembers } from '../../compose/projects/members';
 import { plannedMembers, type PlannedMember } from './plannedMembers';
 import { knownContainerNames } from '../../compose/projects/users';
+import { textAt } from '../../../shared/jsonValues';
 
 /** The part of a restore that concerns containers that belong to no service. */
 export class ContainerRun {
@@ -83,7 +83,7 @@ export class ContainerRun {
       change !== undefined || referencedContainers(value, new Map()).length > 0;
     const waitsFor = (member: PlannedMember, earlier: PlannedMember) =>
       startsAfter(member, earlier) || (mayBeCreated(member) && mayBeCreated(earlier));
-    await inOrder(this.members, waitsFor, async (member) => {
+    const bringBack = async (member: PlannedMember) => {
       try {
         await this.bringBack(member, conditions);
         if (this.displaced.includes(member)) await this.keepPaused(member);
@@ -92,7 +92,18 @@ export class ContainerRun {
         conditions.markUnstarted(member);
         await this.giveUp(member, messageOf(error));
       }
-    });
+    };
+    const [first, clients] = this.databasesFirst();
+    await inOrder(first, waitsFor, bringBack);
+    const started = first.filter((member) => !conditions.isUnstarted(member));
+    await awaitDatabases(
+      run,
+      serversIn(
+        run,
+        started.filter(this.starts).map(({ name }) => name),
+      ),
+    );
+    await inOrder(clients, waitsFor, bringBack);
     // Reported last, so that the containers that need these are created too.
     for (const { id, code, reason = '' } of run.active) {
       if (code === DATA_NOT_RESTORED && run.results.isDone(id))
@@ -100,7 +111,32 @@ export class ContainerRun {
     }
   }
 
-  /** Stops what is in the way of the containers that are replaced, and those that the backup lacks. */
+  /** Splits off the databases with what they need, if other containers of their projects start too. */
+  private databasesFirst(): [PlannedMember[], PlannedMember[]] {
+    const starting = this.members.filter(this.starts);
+    const names = starting.map(({ name }) => name);
+    const owners = Object.keys(serversIn(this.run, names)).map(ownerOf);
+    const first = new Set(starting.filter(({ name }) => owners.includes(name)));
+    // The loop also visits what it adds.
+    for (const member of first) {
+      const earlier = this.members.slice(0, this.members.indexOf(member));
+      for (const other of earlier) if (startsAfter(member, other)) first.add(other);
+    }
+    const stacks = [...first].map(({ stack }) => stack);
+    if (!starting.some((member) => !first.has(member) && stacks.includes(member.stack)))
+      return [[], this.members];
+    return [
+      this.members.filter((member) => first.has(member)),
+      this.members.filter((member) => !first.has(member)),
+    ];
+  }
+
+  private readonly starts = (member: PlannedMember): boolean =>
+    member.change
+      ? keepsRunning(member) && !isHeldBack(member.change)
+      : this.stopped.has(member.id);
+
+  /** Stops what is in the way of the containers that are replaced, and deletes those that the backup lacks. */
   private async makeWay(): Promise<void> {
     const { run } = this;
     const changes = run.active.filter(
@@ -109,17 +145,25 @@ export class ContainerRun {
     const users = usersToHold(changes, run.planning, run.live);
     await run.request.replacement.hold(users);
     this.noteStopped(users);
-    const surplus = run.request.changes.filter((one) => one.code === NOT_IN_BACKUP);
-    for (const change of surplus.filter(isActiveChange)) {
+    for (const change of run.request.changes.filter(isActiveChange)) {
+      if (change.kind !== 'container' || change.action !== 'delete') continue;
       const found = this.existing(change.id);
       // Going back must find it as it was.
       if (found && run.waitsForData(found, undefined))
         run.results.notReached(change.id, 'Its data is half restored.');
       await run.applyChange(change, async () => {
-        await this.keepStopped(change.id, policyToStayStopped(found?.value));
-        return 'Stopped, because it is not in the backup.';
+        if (found) await this.delete(found);
+        return 'Deleted, because it is not in the backup.';
       });
     }
+  }
+
+  private async delete(container: Member): Promise<void> {
+    const { on, name, value } = container;
+    // This gives it the time to end that its settings ask for.
+    await this.run.request.replacement.hold([containerUser(container, on, [])]);
+    const id = textAt(value, 'Id') ?? name;
+    await removeEngineObject(on.engine, 'container', id, { force: true, v: false });
   }
 
   private noteStopped(users: readonly PlaceUser[]): void {
@@ -130,12 +174,12 @@ export class ContainerRun {
     return this.before.find((one) => one.id === id);
   }
 
-  /** Stops a container, so that its release does not start it. @param policy default: its own restart policy */
-  private async keepStopped(id: string, policy?: string): Promise<void> {
+  /** Stops a container, so that its release does not start it. */
+  private async keepStopped(id: string): Promise<void> {
     const found = this.existing(id);
     if (found === undefined) return;
     const user = containerUser(found, found.on, []);
-    const state = { ...user.state, running: false, ...defined({ policy }) };
+    const state = { ...user.state, running: false };
     await this.run.request.replacement.hold([{ ...user, state }]);
     this.stopped.delete(id);
   }
@@ -206,11 +250,11 @@ export class ContainerRun {
     if (changesOnlyState(change)) await startContainer(member.on.engine, member.name, member.name);
     else message = await applyContainer(this.nodeTask(change), starts);
     if (displacesContainer(change, this.run.request)) this.displaced.push(member);
+    if (change.code === KEPT_STOPPED) return `${message} It is kept stopped.`;
     if (starts || change.action === 'update') return message;
     if (change.code === SECOND_WRITER) return 'Created, and not started: its data is in use.';
-    return isAwaitedBy(member, this.members)
-      ? message
-      : 'Created, and not started: it was stopped.';
+    if (!isAwaitedBy(member, this.members)) return 'Created, and not started: it was stopped.';
+    return member.mayRun ? message : 'Created, and not started: it had completed.';
   }
 
   /** Whether an existing container refers to one that was replaced. The engine has stored that one's ID. */

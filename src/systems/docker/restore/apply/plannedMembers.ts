@@ -10,6 +10,8 @@ import { knownContainerNames } from '../../compose/projects/users';
 import { isContainerRunning } from '../../objects/containers/createRequest';
 import { isHeldBack } from '../../compose/projects/changeKinds';
 import { liveMembers } from '../../compose/projects/members';
+import { RUN_FINISHED } from '../../changes/idlePrograms';
+import { answeredYes } from '../../changes/model';
 
 /** A container of the target, and the change that restores it. */
 export interface PlannedMember extends Member {
@@ -24,6 +26,7 @@ export function plannedMembers(run: RunState): PlannedMember[] {
     liveMembers(live, names).map((one) => [one.id, one]),
   );
   for (const change of request.changes) {
+    if (change.action === 'delete' && isActiveChange(change)) members.delete(change.id);
     const definition = source.definitions.find(({ id }) => id === change.id);
     const isKept = change.chosen && change.action === 'leave';
     if (definition?.kind !== 'container' || !(isKept || isActiveChange(change))) continue;
@@ -31,7 +34,7 @@ export function plannedMembers(run: RunState): PlannedMember[] {
     const name = change.target ?? change.name;
     const id = definitionId('container', name, node);
     const existing = members.get(id);
-    const mayRun = !isHeldBack(change);
+    const mayRun = !isHeldBack(change) && answeredYes(request.choices, RUN_FINISHED);
     if (isKept) {
       if (existing === undefined) continue;
       const { State } = (isContainerRunning(existing.value) ? existing : definition).value;

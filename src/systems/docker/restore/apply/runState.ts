@@ -21,7 +21,8 @@ import { emptyPlanning } from '../plan/planner';
 import { readTarget, type LiveTarget } from '../../changes/target';
 import type { ApplyRequest } from '../request';
 import { RestoreResults } from './results';
-import { NOT_IN_BACKUP } from '../../compose/projects/changeKinds';
+import type { ChangeTask } from '../../changes/changeTask';
+import { stopsOf } from '../../../../core/model/changeGuards';
 import { targetNodeFor } from '../../changes/targetNode';
 
 /** What all parts of a running restore share. */
@@ -52,7 +53,7 @@ export class RunState {
     this.source = request.source;
     this.results = new RestoreResults(request.changes);
     this.active = request.changes.filter(
-      (one) => isActiveChange(one) && one.code !== NOT_IN_BACKUP,
+      (change) => isActiveChange(change) && change.action !== 'delete',
     );
     this.helpers = swarm.helpersFor('restore', context.log);
   }
@@ -94,6 +95,25 @@ export class RunState {
     return loadsInto(place, this.active, input).filter(({ id }) => !this.loaded.has(id));
   }
 
+  isWritten(id: string): boolean {
+    return this.results.isDone(id) && this.unloadedIn(id).length === 0;
+  }
+
+  /** A place stays half restored until the services that were stopped for it are those of the backup. */
+  private awaitsServices(id: string): boolean {
+    const { changes } = this.request;
+    const stopped = changes.flatMap((change) =>
+      change.id === id ? (stopsOf(change).stops ?? []) : [],
+    );
+    return changes.some(
+      (change) =>
+        change.kind === 'service' &&
+        isActiveChange(change) &&
+        stopped.includes(change.target ?? change.name) &&
+        !this.results.isDone(change.id),
+    );
+  }
+
   /** Reports to the core the places whose changes are done. */
   completeWrites(): Promise<void> {
     return this.inTurn(() => this.completeDoneWrites());
@@ -101,7 +121,7 @@ export class RunState {
 
   private async completeDoneWrites(): Promise<void> {
     for (const [id, write] of this.writes) {
-      if (!this.results.isDone(id) || this.unloadedIn(id).length > 0) continue;
+      if (!this.isWritten(id) || this.awaitsServices(id)) continue;
       await this.moveServices(id)
         .then(() => write.complete())
         .catch((error: unknown) => this.results.failed(id, messageOf(error)));
@@ -148,6 +168,16 @@ export class RunState {
     } catch (error) {
       this.fail(id, error);
     }
+  }
+
+  changeTask(change: PlannedChange): ChangeTask {
+    const { source, live, context, request } = this;
+    const { id, kind } = change;
+    const { choices, payloads } = request;
+    const secretValue = kind === 'secret' ? (payloads[id] ?? source.secrets[id]) : undefined;
+    const manager = managerOf(live.reached);
+    const definition = this.definition(id);
+    return { change, definition, source, live, manager, choices, secretValue, context };
   }
 
   /** Records why a change failed. @throws the error, if the run was cancelled */

@@ -24,7 +24,7 @@ export async function notWorkingNotices(
   return plan.changes.filter(isMatchingService).flatMap(({ id, name, target }) => {
     const trouble = plan.facts.troubles?.get(id);
     const crash = crashes.get(definitionId('service', target ?? name));
-    const problem = trouble?.pending ?? trouble?.rejection ?? crash;
+    const problem = trouble?.pending ?? trouble?.rejection ?? trouble?.outdated ?? crash;
     return problem === undefined ? [] : warning(NOT_WORKING_CODE, `${id} is not working`, problem);
   });
 }

@@ -6,7 +6,7 @@ import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { type Definition, definitionId } from '../../archive/layout';
 import type { LiveTarget } from '../../changes/target';
 import { type LocalChange, localChanges, stoppedIds } from '../../compose/projects/stops';
-import { answeredYes, type Planning } from '../../changes/model';
+import { type Planning } from '../../changes/model';
 import { bindDeviceOf } from '../../data/folders/write/pathsInUse';
 import { containerUser, hasRestartPolicy } from '../../compose/projects/hold';
 import { isMountedFile } from '../../objects/mountedFiles';
@@ -19,12 +19,13 @@ import { isMatchingService } from '../../swarm/restore/matchingServices';
 import { sortByDependencies } from '../../objects/containers/order';
 import { placeIdOf, placesNeededBy, placesUsedBy } from '../../changes/placeIds';
 import { valueAt } from '../../../shared/jsonValues';
-import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
-import { isHeldBack, NOT_IN_BACKUP } from '../../compose/projects/changeKinds';
+import { isRehearsal } from '../../changes/rehearsal';
+import { isHeldBack } from '../../compose/projects/changeKinds';
 import { keepsRunning } from '../../compose/projects/dependsOn';
 import { containerStateOf } from '../../inventory/heldState';
 import { externalStorageOf } from '../../objects/volumeStorage';
-import { isJob } from '../../objects/serviceMode';
+import { isFinished, isJob } from '../../objects/serviceMode';
+import { hadFinished, isKeptStopped } from '../../changes/idlePrograms';
 
 /** Describes for the core what these changes write, and what must not run meanwhile. */
 export function plannedData(
@@ -60,13 +61,13 @@ function expectedPrograms(
 ): Pick<PlannedData, 'mustRun' | 'unhealthy'> {
   const unhealthy: string[] = [];
   const mustRun: Record<string, boolean> = {};
-  if (answeredYes(planning.choices, WITHOUT_CONTAINERS)) return { mustRun };
+  if (isRehearsal(planning.choices)) return { mustRun };
   const active = new Map(changes.filter(isActiveChange).map((change) => [change.id, change]));
-  for (const { id, code } of active.values()) if (code === NOT_IN_BACKUP) mustRun[id] = false;
+  for (const { id, action } of active.values()) if (action === 'delete') mustRun[id] = false;
   const moves = places.flatMap(
     ({ supersedes = '' }) => movesFor(supersedes, changes, planning) ?? [],
   );
-  for (const { service } of moves) mustRun[service.id] = !isJob(service);
+  for (const { service } of moves) mustRun[service.id] = !isJob(service) && !isFinished(service);
   for (const { id, name, target } of changes.filter(isMatchingService)) {
     const hasCrashed = planning.facts.troubles?.get(id)?.hasCrashed;
     if (hasCrashed) mustRun[definitionId('service', target ?? name)] = true;
@@ -74,7 +75,7 @@ function expectedPrograms(
   for (const saved of planning.source.definitions) {
     const change = active.get(saved.id);
     if (saved.kind === 'service' && change)
-      mustRun[definitionId('service', change.target ?? saved.name)] = !isJob(saved);
+      mustRun[definitionId('service', change.target ?? saved.name)] = keepsTasks(saved, planning);
     if (saved.kind !== 'container') continue;
     const id = placeIdOf(saved, change?.target, planning);
     if (valueAt(saved.value, 'State', 'Health', 'Status') === 'unhealthy') unhealthy.push(id);
@@ -84,6 +85,12 @@ function expectedPrograms(
       mustRun[id] = true;
   }
   return { mustRun, unhealthy };
+}
+
+function keepsTasks(service: Definition, planning: Planning): boolean {
+  const existing = planning.findLive('service', service.name);
+  const hasTasks = hadFinished(service, existing) === false && !isJob(service);
+  return hasTasks && !isKeptStopped(service, planning.choices);
 }
 
 export function writesPlace(
@@ -140,9 +147,9 @@ export function usersToHold(
   const stoppedFor = new Map<string, string[]>();
   for (const change of changes.filter(isActiveChange)) {
     const { kind, action, name, target = name } = change;
-    if (kind !== 'service' || action !== 'update') continue;
+    if (kind !== 'service' || action === 'create') continue;
     // Its update deletes its unnamed volumes, so the safety backup needs their last writes.
-    if (stopsOf(change).stops !== undefined || unnamedVolumes?.has(target))
+    if (action === 'delete' || stopsOf(change).stops !== undefined || unnamedVolumes?.has(target))
       stoppedFor.set(definitionId('service', target), []);
   }
   for (const local of localChanges(changes, planning)) {
@@ -157,7 +164,9 @@ export function usersToHold(
     ...(stoppedFor.get(user.id) ?? []),
     ...placesUsedBy(user, blockedPlaces(records), definitions),
   ];
-  const services = definitions.filter(({ id, kind }) => kind === 'service' && stoppedFor.has(id));
+  const services = definitions.filter(
+    (live) => live.kind === 'service' && stoppedFor.has(live.id) && !isFinished(live),
+  );
   const containers = sortByDependencies(liveMembers(live, knownContainerNames(planning)))
     .filter(({ id }) => stoppedFor.has(id))
     .reverse();

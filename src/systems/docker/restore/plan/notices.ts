@@ -1,4 +1,3 @@
-import { truncatedListText } from '../../../../text/figures';
 import { refusalText } from '../../archive/refusals';
 import { defined } from '../../../../core/util/defined';
 import type { PlannedChange, ListedQuestion, RestorePlanItem } from '../../../../core/model/plan';
@@ -6,11 +5,9 @@ import { blocker, info, warning } from '../../../../core/model/planLines';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { listAt, objectAt, valueAt } from '../../../shared/jsonValues';
 import type { Definition, SwarmManifest } from '../../archive/layout';
-import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
 import { suggestDumps } from '../dumps/suggestDumps';
 import { raftNote } from '../../swarm/raftState';
 import { shortListText } from '../../changes/decideNetwork';
-import { isJob } from '../../objects/serviceMode';
 import { hasAutolock } from '../../swarm/restore/decideSwarm';
 import { lostDataNotices } from '../../swarm/restore/lostData';
 import {
@@ -171,21 +168,7 @@ export function restorePlanNotices(
     ...projectFileNotices(input, changes),
     ...serviceNotices(input, services),
     ...lostDataNotices(changes, input.target),
-    ...jobNotices(input, services),
   ];
-}
-
-function* jobNotices(
-  { choices }: PlanInput,
-  services: readonly Definition[],
-): Iterable<RestorePlanItem> {
-  const jobs = services.filter(isJob).map(({ id }) => id);
-  if (jobs.length === 0 || answeredYes(choices, WITHOUT_CONTAINERS)) return;
-  yield warning(
-    'swarm.runsAgain',
-    `Jobs run again: ${truncatedListText(jobs, 3)}`,
-    'Docker runs a job when it is created or updated, even if it had finished. To prevent that, leave it out.',
-  );
 }
 
 function unsafeContentNotices({ source }: PlanInput): RestorePlanItem[] {
@@ -263,14 +246,6 @@ function* serviceNotices(
       'Some services get different ports',
       `Docker chose the ports, and will choose again: ${shortListText(dynamic.map(({ name }) => name))}.`,
       { questions: [{ ...question, action: 'Keep the Ports' }] },
-    );
-  }
-  const jobs = services.filter(isJob);
-  if (jobs.length > 0) {
-    yield warning(
-      'swarm.jobs',
-      'Jobs run again',
-      `${shortListText(jobs.map(({ name }) => name))}. Creating a job also runs it.`,
     );
   }
 }

@@ -37,6 +37,9 @@ import { ownerOf } from '../../changes/placeOwner';
 import { shareIdOf, withShareOnce } from '../../changes/shares';
 import { placeOf } from '../../../../core/protection/movedServices';
 import { defined } from '../../../../core/util/defined';
+import { withRerun } from '../../changes/idlePrograms';
+import { deletionsOf } from './deletions';
+import { withWholeStacks } from './wholeStacks';
 
 const DECIDE_BY_KIND: Record<
   DefinitionKind,
@@ -62,6 +65,11 @@ function hasFixedName(definition: Definition): boolean {
 
 /** Decides how to restore each object of a backup, in creation order. It makes no requests. */
 export function planObjects(input: PlanInput): DefinitionChange[] {
+  return withWholeStacks(draftObjects(input), emptyPlanning(input));
+}
+
+/** As `planObjects`, while facts are missing. So a blocker may still go, and does not block its stack. */
+export function draftObjects(input: PlanInput): DefinitionChange[] {
   const together = new Map<string, Decision>();
   let planner = new Planner(input).decideAll();
   // Each further place can stop further programs.
@@ -126,7 +134,8 @@ class Planner implements Planning {
 
   /** Returns the changes with what they mean for each other, and for what runs. */
   finish(): DefinitionChange[] {
-    const all = withStops(this.changes, this);
+    const changes = this.changes.map((change) => withRerun(change, this));
+    const all = [...withStops(changes, this), ...deletionsOf(this)];
     const definitions = new Map(this.source.definitions.map((one) => [one.id, one]));
     return all.map((change) => {
       const definition = definitions.get(change.id);

@@ -1,8 +1,5 @@
-import { fixedPauses, retry } from '../../../../core/util/retry';
-import { EngineStatusError } from '../../engine/errors';
-import { listAt, objectAt, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
-import { publishedPorts } from '../../swarm/restore/decideService';
+import { publishedPorts } from '../../objects/servicePorts';
 
 /** A service with its definition after the undo, and its current one. */
 interface Publisher {
@@ -37,19 +34,4 @@ export function portsInTheWay<T extends Publisher>(service: T, ordered: readonly
     .flatMap((taker) =>
       portsOf(taker.definition).flatMap((port) => (current.includes(port) ? { port, taker } : [])),
     );
-}
-
-export function withoutPorts(spec: JsonObject, ports: readonly string[]): JsonObject {
-  const Ports = listAt(spec, 'EndpointSpec', 'Ports').filter(
-    (one) =>
-      !publishedPorts({ EndpointSpec: { Ports: [one] } }).some((port) => ports.includes(port)),
-  );
-  return { ...spec, EndpointSpec: { ...objectAt(spec, 'EndpointSpec'), Ports } };
-}
-
-/** The swarm frees a port a moment after the update that gives it up. */
-export function whenPortsAreFree<T>(write: () => Promise<T>): Promise<T> {
-  const isTaken = (error: unknown) =>
-    error instanceof EngineStatusError && /port .* is already in use/.test(error.engineMessage);
-  return retry(write, fixedPauses(isTaken, { attempts: 20, pauseMs: 100 }));
 }

@@ -19,6 +19,7 @@ import { serviceUser } from '../../swarm/restore/holdServices';
 import type { FutureService, UndoSteps } from './undoSteps';
 import { stateOf, comparableText, withSpec } from './swarmState';
 import { backupNodeNames } from '../../changes/targetNode';
+import { finishedNotices } from '../plan/idleNotices';
 
 /** The lines of a restore that mean something else in an undo. `false`: it is about something that an undo leaves alone. */
 const LINES_IN_UNDO: Readonly<Record<string, Partial<PlanLine> | false>> = {
@@ -117,7 +118,11 @@ export function restoreLines(
   input: PlanInput,
   later: SwarmManifest | undefined,
 ): PlanLine[] {
-  const lines = restorePlanNotices(input, asRestoreChanges(steps), []);
+  const changes = asRestoreChanges(steps);
+  const lines = [
+    ...restorePlanNotices(input, changes, []),
+    ...finishedNotices(changes, emptyPlanning(input)),
+  ];
   if (later !== undefined && later.swarm?.id !== input.source.manifest.swarm?.id) {
     const isNew = ({ code }: PlanLine) => !lines.some((line) => line.code === code);
     lines.push(...otherSwarmNotices(later, input.target).filter(isNew));
@@ -174,7 +179,7 @@ export function plannedStops(steps: UndoSteps, { target }: PlanInput): PlannedDa
   return users.length === 0 ? undefined : { places: [], users, records: target.records ?? [] };
 }
 
-/** A restore deletes nothing. A deleted service counts as updated, because both lose their containers. */
+/** A deleted service counts as updated, because both lose their containers. */
 function asRestoreChanges(steps: UndoSteps): PlannedChange[] {
   const change = ({ id, kind, name }: Definition, exists: boolean): PlannedChange => {
     return { id, kind, name, action: exists ? 'update' : 'create', chosen: true };

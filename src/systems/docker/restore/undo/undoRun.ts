@@ -14,7 +14,10 @@ import { asRestarted } from '../../cluster/stoppedServices';
 import { isStaleVersion, objectVersion } from '../../swarm/restore/applyObjects';
 import { newConfigText } from './decideUndo';
 import type { ChangedConfig, FutureService, NewConfig, UndoSteps } from './undoSteps';
-import { portsInTheWay, whenPortsAreFree, withoutPorts } from './ports';
+import { portsInTheWay } from './ports';
+import { withoutPorts } from '../../objects/servicePorts';
+import { specToStart, whenPortsAreFree } from '../../swarm/restore/applyService';
+import { hadFinished } from '../../changes/idlePrograms';
 import { createConfig, deleteObject, replaceConfig } from './replaceConfig';
 import { comparableText, configPath, idOf, pathOf, withSpec, type SwarmState } from './swarmState';
 
@@ -41,7 +44,7 @@ export class UndoRun {
     private readonly now: SwarmState,
     private readonly context: RunContext,
     private readonly stop: AbortSignal,
-    private readonly options: CreateOptions,
+    private readonly options: CreateOptions & { runsFinished: boolean },
   ) {
     this.configIds = new Map([...now.names.config].map(([id, name]) => [name, id]));
   }
@@ -181,20 +184,26 @@ export class UndoRun {
     const missing = unresolved.find(({ kind }) => kind !== 'node');
     if (missing !== undefined)
       throw new Error(`It needs the ${missing.kind} ${missing.name}, which was not created.`);
+    const staysFinished = !this.options.runsFinished && hadFinished(definition, now) !== false;
+    const spec = specToStart(
+      body,
+      staysFinished ? 'finished' : 'running',
+      this.context.clock.now(),
+    );
     if (now !== undefined) {
       // Another value of `ForceUpdate` would restart the tasks, even if only a label changes.
-      return this.update(now, (spec) => ({
-        ...body,
+      return this.update(now, (present) => ({
+        ...spec,
         TaskTemplate: {
-          ...objectAt(body, 'TaskTemplate'),
-          ...pickKeys(objectAt(spec, 'TaskTemplate'), 'ForceUpdate'),
+          ...objectAt(spec, 'TaskTemplate'),
+          ...pickKeys(objectAt(present, 'TaskTemplate'), 'ForceUpdate'),
         },
       }));
     }
     const { signal } = this.context;
     const purpose = `create the service ${name}`;
     await unlessNameTaken(
-      callEngine(this.manager, (docker) => docker.createService(body), { purpose, signal }),
+      callEngine(this.manager, (docker) => docker.createService(spec), { purpose, signal }),
     );
     this.written.set(path, body);
   }
@@ -212,7 +221,7 @@ export class UndoRun {
           purpose,
           signal,
         });
-        this.written.set(pathOf(now.id), body);
+        this.written.set(pathOf(now.id), objectAt(asRestarted({ Spec: body }), 'Spec'));
       } catch (error) {
         // A changed or deleted object also makes the engine refuse for other reasons than its version.
         if (error instanceof EngineStatusError) live = await this.readUnchanged(now);

@@ -29,6 +29,8 @@ import {
 } from './swarmState';
 import { UndoRun } from './undoRun';
 import type { UndoSteps } from './undoSteps';
+import { RUN_FINISHED } from '../../changes/idlePrograms';
+import { answeredYes } from '../../changes/model';
 
 /** Undoes changes of a swarm's services and configs. */
 export function createUndoer(connections: ClusterEngines): Undoer {
@@ -109,7 +111,9 @@ async function prepare(
     data: plannedStops(steps, input),
     async write(report, writing, stop) {
       const manager = await reachManager(connections, writing);
-      run = new UndoRun(connections, manager, now, writing, stop, serviceOptions(input));
+      const runsFinished = answeredYes(input.choices, RUN_FINISHED);
+      const options = { ...serviceOptions(input), runsFinished };
+      run = new UndoRun(connections, manager, now, writing, stop, options);
       await run.run(steps, report);
     },
     isAsWritten(path, after) {

@@ -12,7 +12,7 @@ import { type Definition, type DefinitionKind, findDefinition } from '../../arch
 import type { DockerConnections } from '../../cluster/connections';
 import { mountMatchesVolume } from '../../inventory/volumes';
 import { nodeBody, swarmSpec } from './decideSwarm';
-import { nameOnTarget, serviceOptions, cloneDefinitionValue } from '../../changes/expectedState';
+import { nameOnTarget, cloneDefinitionValue } from '../../changes/expectedState';
 import type { RestoreSource } from '../../changes/model';
 import type { LiveTarget } from '../../changes/target';
 import { poll, targetName, type ChangeTask } from '../../changes/changeTask';
@@ -36,7 +36,7 @@ export function isStaleVersion(error: unknown): boolean {
 }
 
 /** Reads an object, changes it and writes it back. Retries if it was changed meanwhile. */
-async function updateObject(
+export async function updateObject(
   { manager, context: { signal } }: Pick<ChangeTask, 'manager' | 'context'>,
   kind: SwarmObjectKind,
   id: string,
@@ -151,32 +151,6 @@ export function targetIds(
     },
     volume: (backupName) => names.volume(backupName, source),
   };
-}
-
-/** Creates a service, or updates it to the settings in the backup. */
-export async function applyService(work: ChangeTask, ids: TargetIds): Promise<string> {
-  const { change, definition, source, manager, choices, context, live } = work;
-  const { signal } = context;
-  const name = targetName(work);
-  const options = { ...serviceOptions({ choices }), name };
-  const { body, unresolved } = buildCreateRequest(definition, source.names, ids, options);
-  // A missing node only leaves a constraint unmet, which the user accepted with the plan.
-  const missing = unresolved.filter(({ kind }) => kind !== 'node');
-  if (missing.length > 0) {
-    throw coreErrors.planChanged({
-      message: `The service ${name} needs ${missing.map((one) => `the ${one.kind} ${one.name}`).join(', ')}, which does not exist.`,
-    });
-  }
-  if (change.action === 'create') {
-    const purpose = `create the service ${name}`;
-    await callEngine(manager, (docker) => docker.createService(body), { purpose, signal });
-    return 'Created.';
-  }
-  const existing = findDefinition(live.target.definitions, 'service', name);
-  const id = textAt(existing?.value, 'ID') ?? '';
-  // Replaces the whole spec, so tasks are recreated as they are with Docker's own tools.
-  await updateObject(work, 'service', id, `update the service ${name}`, () => body);
-  return 'Updated.';
 }
 
 /** Lists the IDs of the backup's objects that a service needs. */

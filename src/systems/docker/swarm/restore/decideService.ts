@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { listAt, objectAt, textAt, valueAt, type JsonObject } from '../../../shared/jsonValues';
+import { conflictPolicyOf } from '../../../../core/model/restoreChoices';
+import { objectAt, textAt, type JsonObject } from '../../../shared/jsonValues';
 import { type Definition, isServiceList } from '../../archive/layout';
 import { mountMatchesVolume } from '../../inventory/volumes';
 import { missingServiceFolders } from '../../changes/decideFolder';
@@ -26,6 +27,11 @@ import { unmetConstraints } from './constraints';
 import { getsDataOnReplacement, mayMissData, placeService } from './placement';
 import { halfRestoredBlockers } from '../../compose/projects/halfRestored';
 import { modeText } from '../../objects/serviceMode';
+import { publishedPorts } from '../../objects/servicePorts';
+import { isKeptStopped } from '../../changes/idlePrograms';
+import { isDeletedService } from '../../changes/replacedStacks';
+import { withoutTasks } from '../../cluster/stoppedServices';
+import { isSelected } from '../../compose/projects/selection';
 
 /** Returns a blocker if a mount would not find its volume from the backup. @param source may be a template */
 function mountBlocker(source: string, planning: Planning): ObjectBlocker | undefined {
@@ -87,14 +93,21 @@ export function decideService(definition: Definition, planning: Planning): Objec
         serviceRules(definition, planning).differences(live, false).length === 0),
     create,
   });
-  const rejection = planning.facts.troubles?.get(definition.id)?.rejection;
-  const isRejected = decision.action === 'leave' && rejection !== undefined;
-  if (!isRejected || loadNote === undefined) return decision;
-  // Images are loaded only for services that are written. Its settings already match, so nothing is lost.
+  const cause = decision.action === 'leave' && reasonToRewrite(definition, loadNote, planning);
+  if (!cause) return decision;
   const creation = create(decision.target ?? definition.name);
   if (creation.action !== 'create') return { ...decision, ...creation };
-  const reason = `Its tasks are rejected. ${creation.reason ?? ''}`;
+  const reason = `${cause} ${creation.reason ?? ''}`.trim();
   return { ...decision, ...creation, action: 'update', reason };
+}
+
+/** Says why a service is written although its settings already match. Nothing is lost by that. */
+function reasonToRewrite({ id }: Definition, loadNote: string | undefined, planning: Planning) {
+  const { rejection, outdated } = planning.facts.troubles?.get(id) ?? {};
+  // Images are loaded only for services that are written.
+  if (rejection !== undefined && loadNote !== undefined) return 'Its tasks are rejected.';
+  const mayReplace = conflictPolicyOf(planning.choices, id) === 'replace';
+  return outdated && mayReplace ? 'Tasks of another release still run.' : undefined;
 }
 
 function imageLoadNote(definition: Definition, planning: Planning): string | undefined {
@@ -109,7 +122,11 @@ export function serviceRules(definition: Definition, planning: Planning): KindRu
   return {
     findLive: planning.findLive('service', name),
     differences(live) {
-      const { expected } = expectedService(definition, live.name, planning);
+      const Spec = isKeptStopped(definition, planning.choices)
+        ? withoutTasks(objectAt(definition.value, 'Spec'))
+        : undefined;
+      const wanted = Spec ? { ...definition, value: { ...definition.value, Spec } } : definition;
+      const { expected } = expectedService(wanted, live.name, planning);
       return differencesFromLive(expected, live, planning.target.names);
     },
     create: (target) =>
@@ -195,25 +212,31 @@ export function serviceImage(
   return serviceOptions(planning).stripDigest === true ? image?.replace(/@.*$/, '') : image;
 }
 
-/** Lists the ports published through the ingress network, as `8080/tcp`. */
-export function publishedPorts(spec: unknown): string[] {
-  return listAt(spec, 'EndpointSpec', 'Ports').flatMap((port) => {
-    const number = valueAt(port, 'PublishedPort');
-    if (typeof number !== 'number' || number === 0) return [];
-    if (textAt(port, 'PublishMode') === 'host') return [];
-    return `${number}/${textAt(port, 'Protocol') ?? 'tcp'}`;
-  });
-}
-
 function takenPort(body: JsonObject, target: string, planning: Planning): string | undefined {
   for (const port of publishedPorts(body)) {
     const other = planning.target.definitions.find(
-      ({ kind, name, value }) =>
-        kind === 'service' && name !== target && publishedPorts(value.Spec).includes(port),
+      (live) =>
+        live.kind === 'service' &&
+        live.name !== target &&
+        publishedPorts(live.value.Spec).includes(port) &&
+        !givesUpPort(live, port, planning),
     );
     if (other !== undefined) {
       return `Port ${port} is published by the service ${other.name} already.`;
     }
   }
   return undefined;
+}
+
+/** Whether the restore deletes an existing service, or replaces it with one that lacks the port. */
+function givesUpPort(live: Definition, port: string, planning: Planning): boolean {
+  const saved = planning.source.definitions.find(({ id }) => id === live.id);
+  if (saved === undefined) return isDeletedService(live, planning);
+  const { choices } = planning;
+  return (
+    isSelected(saved, choices) &&
+    conflictPolicyOf(choices, saved.id) === 'replace' &&
+    choices.rename?.[saved.id] === undefined &&
+    !publishedPorts(saved.value.Spec).includes(port)
+  );
 }

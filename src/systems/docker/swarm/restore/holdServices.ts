@@ -19,7 +19,7 @@ import { restartService, stopService } from '../../cluster/stoppedServices';
 import { swarmErrors } from '../../errors';
 
 /** The owner in the label of a held service. It names no run, because a later restore may release the service. */
-const HOLDER = 'restore';
+export const HOLDER = 'restore';
 /** The states of containers that are not running and will not run again. */
 const ENDED_STATES = new Set(['created', 'exited', 'dead']);
 

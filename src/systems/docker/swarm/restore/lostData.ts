@@ -4,12 +4,12 @@ import { info, warning } from '../../../../core/model/planLines';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import type { LiveVolume, RestoreTarget } from '../../changes/model';
 
-/** Services whose containers a restore replaces: those that it stops, and those that it updates. */
+/** Services whose containers a restore replaces: those that it stops, updates or deletes. */
 function replacedServices(changes: readonly PlannedChange[]): string[] {
   const names = changes.filter(isActiveChange).flatMap((change) => {
     const { kind, action, name, target } = change;
     const { stops = [] } = stopsOf(change);
-    return kind === 'service' && action === 'update' ? [target ?? name, ...stops] : stops;
+    return kind === 'service' && action !== 'create' ? [target ?? name, ...stops] : stops;
   });
   return [...new Set(names)].sort();
 }
@@ -36,10 +36,14 @@ export function lostDataNotices(
   );
   const files = 'Files that the containers wrote outside of volumes are deleted, too.';
   if (lost.length === 0) {
+    const isDeleted = (service: string) =>
+      changes.some(({ id, action }) => id === `service/${service}` && action === 'delete');
+    const restarted = services.filter((service) => !isDeleted(service));
+    if (restarted.length === 0) return [];
     return [
       info(
         'swarm.containersReplaced',
-        `New containers are started for ${services.join(', ')}`,
+        `New containers are started for ${restarted.join(', ')}`,
         'Files that the old containers wrote outside of volumes are deleted.',
       ),
     ];

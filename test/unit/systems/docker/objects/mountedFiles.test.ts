@@ -119,7 +119,7 @@ describe('the handling of files that Compose projects mount', () => {
   });
 
   it('makes no container and writes no file in a rehearsal', () => {
-    const answers = { withoutContainers: 'yes' };
+    const answers = { rehearsal: 'yes' };
     const plan = planOf(backup, engineWith([]), { answers, conflict: 'replace' }, at('missing'));
     assert.deepEqual([...new Set(Object.values(plan).map(({ action }) => action))], ['cannot']);
   });

@@ -36,6 +36,7 @@ const member = (project: string, service: string, shape: ContainerShape = {}) =>
     labels: {
       'com.docker.compose.project': project,
       'com.docker.compose.service': service,
+      'com.docker.compose.oneoff': 'False',
       ...shape.labels,
     },
   });
@@ -96,23 +97,44 @@ describe('the plan of a restore of a project', () => {
     }
   });
 
-  it('stops a container that was added since, whose port is then free, only if the whole project is replaced', () => {
+  it('deletes a container that was added since, whose port is then free, only if the whole project is replaced', () => {
     const added = member('shop', 'proxy', { ports: { '80/tcp': '80' } });
     const plan = (choices: RestoreChoices) =>
       planOf(engineBackup([web]), engineWith([added]), choices);
-    assert.equal(plan(replace)[added.id]?.code, 'notInBackup');
+    assert.equal(plan(replace)[added.id]?.action, 'delete');
     assert.equal(plan(replace)[web.id]?.action, 'create');
     const one = plan({ ...replace, only: [{ kind: 'container', name: web.name }] });
     assert.deepEqual([one[added.id], one[web.id]?.code], [undefined, 'portTaken']);
   });
 
-  it('keeps an added container that is already stopped from starting with the engine', () => {
-    const reasonWith = (Name: string) => {
-      const added = member('shop', 'new', { running: false, host: { RestartPolicy: { Name } } });
-      return planOf(engineBackup([web]), engineWith([added]), replace)[added.id]?.reason;
-    };
-    assert.match(reasonWith('always') ?? '', /policy becomes "unless-stopped"/);
-    assert.equal(reasonWith('unless-stopped'), undefined);
+  it('deletes an added container that is stopped, but none that only has the label of its image', () => {
+    const actionFor = (added: Definition) =>
+      planOf(engineBackup([web]), engineWith([added]), replace)[added.id]?.action;
+    assert.equal(actionFor(member('shop', 'new', { running: false })), 'delete');
+    const labels = { 'com.docker.compose.project': 'shop' };
+    assert.equal(actionFor(container('by-hand', { labels })), undefined);
+  });
+
+  it('refuses a project of which a container is blocked', () => {
+    const changed = member('shop', 'db', { env: ['RELEASE=bad'] });
+    const rival = container('rival', { ports: { '80/tcp': '80' } });
+    const backup = engineBackup([member('shop', 'db'), web]);
+    const plan = planOf(backup, engineWith([changed, rival]), replace);
+    assert.deepEqual(
+      [plan[web.id]?.code, plan[changed.id]?.code],
+      ['portTaken', 'stackIncomplete'],
+    );
+  });
+
+  it('keeps the named containers stopped, and those that need them', () => {
+    const labels = { 'com.docker.compose.depends_on': 'mailer:service_started:false' };
+    const all = [member('shop', 'mailer'), member('shop', 'queue', { labels }), web];
+    const answers = { withoutContainers: 'mailer' };
+    const plan = planOf(engineBackup(all), engineWith([]), { answers });
+    assert.deepEqual(
+      all.map(({ id }) => plan[id]?.code),
+      ['keptStopped', 'keptStopped', undefined],
+    );
   });
 
   it('starts a stopped container only with "replace", and never one of "compose run"', () => {
@@ -250,10 +272,7 @@ describe('the plan of a restore of a project', () => {
     const lines = projectNotices(Object.values(planOf(source, target, replace)), planning);
     assert.deepEqual(
       lines.map(({ code, detail }) => [code, detail?.split('.')[0]]),
-      [
-        ['swarm.containersStopped', 'shop-web'],
-        ['swarm.containersLeftStopped', 'shop-added'],
-      ],
+      [['swarm.containersStopped', 'shop-web']],
     );
   });
 
