@@ -102,7 +102,9 @@ function withoutEmptyValues(value: Json, dropZeros: boolean): Json {
   }
   if (!isObject(value)) return value;
   const kept: JsonObject = {};
-  for (const [key, item] of Object.entries(value)) {
+  for (const key of Object.keys(value)) {
+    // A parsed response has undefined in the place of null.
+    const item = value[key] ?? null;
     const inner =
       USER_MAPS.has(key) && isObject(item)
         ? item
