@@ -130,6 +130,8 @@ export interface TargetFacts {
   imageLoads?: ReadonlyMap<string, readonly string[]>;
   /** For the selected services that match the backup, by their IDs in the backup. */
   troubles?: ReadonlyMap<string, TaskTrouble>;
+  /** How the values of secrets that were created again compare with the backup, by ID, if a task could be asked. */
+  secrets?: ReadonlyMap<string, 'same' | 'differs'>;
   /** Where the images of containers come from, by the containers' IDs. `images` is about those of services. */
   containerImages?: ReadonlyMap<string, ImageLocation>;
   /**

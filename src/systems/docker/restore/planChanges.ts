@@ -56,6 +56,7 @@ import { withShareNodes } from '../changes/shares';
 import { withTargetStorage } from './places/targetStorage';
 import type { ResolvedRequest } from './request';
 import { finishedNotices, keptStoppedNotices } from './plan/idleNotices';
+import { compareSecrets } from './plan/changedSecrets';
 
 /**
  * Plans the restore of whole objects. It changes nothing, except for temporary containers that look at volumes and
@@ -149,7 +150,10 @@ async function buildPlan(
   const targets = new TargetFolders(input, live, { swarm, helpers, signal: context.signal });
   const { folders, ...paths } = await compareFolders(unread, { ...comparison, targets }, context);
   const cachedReads = { ...volumes.cachedReads, ...paths.cachedReads };
-  input = { ...input, facts: { ...input.facts, folders } };
+  const secrets = swarm.connection.secretValues
+    ? await compareSecrets(unread, input, live, context)
+    : new Map<string, never>();
+  input = { ...input, facts: { ...input.facts, folders, secrets } };
   input = withNamedVolumes(input, contents);
   const second = draftObjects({ ...input, facts: { ...input.facts, contents } });
   const definitions = new Map(source.definitions.map((one) => [one.id, one]));
@@ -179,6 +183,7 @@ async function buildPlan(
     images: new Map([...found, ...loaded.map((name) => [name, 'stored'] as const)]),
     imageLoads,
     troubles,
+    secrets,
     containerImages,
     contents,
     folders,

@@ -148,6 +148,31 @@ describe('Docker Swarm: which services a restore starts', function () {
     }
   });
 
+  it('gives a service the value of a secret that was created again with another one', async () => {
+    const deploy = async (value: string) => {
+      await wipeEngine(engine);
+      const secret = { Name: 'key', Data: Buffer.from(value).toString('base64') };
+      await engineRequest(engine.socket, 'POST', '/secrets/create', secret);
+      await create('shop_web', [...STACK, '--secret', 'key']);
+      await untilRunning(engine, 'shop_web', 1);
+    };
+    const cluster = { host: engine.host, isEncrypted: true, fields: { secretValues: true } };
+    const isRestored = async () =>
+      (await site.plan(ref, cluster, { choices: REPLACE })).changes?.every(
+        ({ action }) => action === 'leave',
+      );
+    await deploy('good');
+    const ref = await site.backUp(cluster);
+    await deploy('good');
+    assert.equal(await isRestored(), true);
+
+    await deploy('bad');
+    assert.deepEqual(problemsIn(await site.restore(ref, cluster, { choices: REPLACE })), []);
+    const task = (await engine.docker('ps', '-q', '--filter', 'name=shop_web')).trim();
+    assert.equal(await engine.docker('exec', task, 'cat', '/run/secrets/key'), 'good');
+    assert.equal(await isRestored(), true);
+  });
+
   it('reports it if Swarm reverts the update, and otherwise ends with only the restored tasks', async () => {
     const policy = ['--update-failure-action', 'rollback', '--update-order', 'start-first'];
     const quick = ['--update-monitor', '3s', '--rollback-monitor', '1s', '--replicas', '2'];

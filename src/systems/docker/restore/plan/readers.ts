@@ -2,12 +2,12 @@ import type { PlannedChange, PlanLine } from '../../../../core/model/plan';
 import { warning } from '../../../../core/model/planLines';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { truncatedListText } from '../../../../text/figures';
-import { textAt } from '../../../shared/jsonValues';
 import { readerLines } from '../../../shared/readerLines';
 import type { Definition } from '../../archive/layout';
 import type { PlanInput, RestoreSource } from '../../changes/model';
 import { filesMountedBy } from '../../compose/files/decideFile';
 import { serviceDependencies } from '../../swarm/restore/applyObjects';
+import { isRecreatedSecret } from '../../swarm/restore/decideSecretOrConfig';
 
 /**
  * Names the configs and secrets that a restored service or container reads, and that stay different from the backup.
@@ -46,21 +46,16 @@ function servicesUsing(
     .filter((service) => serviceDependencies(service, cluster).some((id) => ids.has(id)));
 }
 
-/** Values can't be compared, but a value never changes under one ID. A restore leaves no mark on a secret it creates. */
-function recreatedSecretLines(
-  changes: readonly PlannedChange[],
-  { source, target }: PlanInput,
-): PlanLine[] {
-  if (target.swarmId === undefined || source.manifest.swarm?.id !== target.swarmId) return [];
-  const savedIds = secretIdsOf(source.definitions);
-  const liveIds = secretIdsOf(target.definitions);
+/** Names the secrets that were created again, and whose values could not be compared. */
+function recreatedSecretLines(changes: readonly PlannedChange[], input: PlanInput): PlanLine[] {
+  const { source, facts } = input;
   const recreated = changes.filter(
     ({ id, chosen, action, target: newName }) =>
       chosen &&
       action === 'leave' &&
       newName === undefined &&
-      savedIds.has(id) &&
-      savedIds.get(id) !== liveIds.get(id),
+      isRecreatedSecret(id, input) &&
+      !facts.secrets?.has(id),
   );
   if (recreated.length === 0) return [];
   const stored = recreated.filter(({ id }) => source.secrets[id]);
@@ -79,17 +74,6 @@ function recreatedSecretLines(
   const advice = `To use the backup's value, replace ${idsText(stored)} together with ${idsText(services)}.`;
   const instead = [{ action: 'Replace Secrets and Services', choices }];
   return [warning('core.afterRestore', title, `${kept} ${advice}`, { instead })];
-}
-
-/** Docker's IDs by path. A secret that a driver provides has no value of its own. */
-function secretIdsOf(definitions: readonly Definition[]): Map<string, string> {
-  return new Map(
-    definitions.flatMap(({ id, kind, value }) => {
-      const dockerId = textAt(value, 'ID');
-      const hasValue = kind === 'secret' && textAt(value, 'Spec', 'Driver', 'Name') === undefined;
-      return hasValue && dockerId !== undefined ? [[id, dockerId] as const] : [];
-    }),
-  );
 }
 
 /** Only restored services use a config or secret under its new name. */

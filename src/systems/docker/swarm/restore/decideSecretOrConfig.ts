@@ -11,6 +11,7 @@ import {
   decideRename,
   type Decision,
   type ObjectDecision,
+  type PlanInput,
   type Planning,
 } from '../../changes/model';
 
@@ -24,8 +25,10 @@ export function decideSecretOrConfig(definition: Definition, planning: Planning)
   const input = secretInputOf(definition, planning);
   const explicit = planning.choices.rename?.[id];
   if (live === undefined && explicit === undefined) return decideCreation(input);
-  const differences =
-    live === undefined ? [] : differencesUnderName(definition, name, live, planning);
+  const differences = [
+    ...(live === undefined ? [] : differencesUnderName(definition, name, live, planning)),
+    ...(hasOtherValue(definition, planning) ? ['Data'] : []),
+  ];
   const isReplaced =
     kind === 'secret' && input.given && planning.choices.conflicts?.[id] === 'replace';
   if (live !== undefined && explicit === undefined && differences.length === 0 && !isReplaced) {
@@ -60,6 +63,26 @@ export function decideSecretOrConfig(definition: Definition, planning: Planning)
     return cannotRestore(BLOCKER_CODES.nameTaken, `The name ${target} is taken.`);
   }
   return decideCreation(input, { target, reason, differences });
+}
+
+/** A value never changes under one ID. A restore leaves no mark on a secret that it creates. */
+export function isRecreatedSecret(id: string, { source, target }: PlanInput): boolean {
+  if (target.swarmId === undefined || source.manifest.swarm?.id !== target.swarmId) return false;
+  const [saved, live] = [source, target].map(({ definitions }) =>
+    definitions.find((definition) => definition.id === id),
+  );
+  // A secret that a driver provides has no value of its own.
+  if (saved?.kind !== 'secret' || textAt(saved.value, 'Spec', 'Driver', 'Name')) return false;
+  return saved.value.ID !== undefined && live !== undefined && saved.value.ID !== live.value.ID;
+}
+
+/** After a restore has given the backup's value a new name, no task may be left to ask about the other value. */
+function hasOtherValue({ id, name }: Definition, planning: Planning): boolean {
+  const stored = planning.source.secrets[id];
+  if (stored === undefined || !isRecreatedSecret(id, planning)) return false;
+  const compared = planning.facts.secrets?.get(id);
+  if (compared !== undefined) return compared === 'differs';
+  return planning.findLive('secret', nameByContent(name, stored)) !== undefined;
 }
 
 interface SecretInput {
