@@ -136,6 +136,7 @@ const CRASHES_AND_EMERGENCIES = [
   'consul/lostQuorum',
   'swarm/restore/lostWorker',
   'swarm/restore/serviceList',
+  'swarm/restore/starts',
   'swarm/relay/lifetime',
   'etcd/printedSteps',
   'vault/restore/disaster',

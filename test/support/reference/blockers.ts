@@ -20,6 +20,7 @@ A blocker stops a [restore](../swarm.md#restore) before it changes anything. Som
 | \`dependencyMissing\` | A network, secret, config or service is missing and not restored | |
 | \`otherKind\` | A file is where the backup has a folder, or the reverse: \`--conflict replace\` | |
 | \`noContent\`, \`unsafeContent\` | The volume's content is not in the backup, or contains entries that no engine writes | |
+| \`stackIncomplete\` | Another part of a stack or project that is replaced is blocked: resolve that, or \`--except\` it | |
 | \`notInSwarm\` | The engine is in no swarm: \`--init-swarm ADDRESS\` | |
 
 ## Blockers of containers
