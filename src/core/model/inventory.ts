@@ -175,6 +175,7 @@ export type LackCause =
   | 'folderSkipped'
   | 'projectFilesMissing'
   | 'imageNotSaved'
+  | 'imageGone'
   | 'notExported'
   | 'secretNotStored'
   | 'noSecretValue'

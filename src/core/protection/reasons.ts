@@ -156,6 +156,11 @@ const LACK_WORDS: Readonly<Record<LackCause, LackWords>> = {
     text: 'These images are not in the backup, and no registry is known to have them',
     next: 'Back up with the part "images", also in the "parts" of the policy.',
   },
+  imageGone: {
+    label: 'image gone',
+    text: 'These images are in use, but could not be saved, and no registry is known to have them',
+    fix: 'Create their containers or services again from an image that exists, for example with `docker compose up -d --force-recreate`',
+  },
   notExported: {
     label: 'not fully exported',
     text: 'The export lacks these, or a part of them',

@@ -58,6 +58,8 @@ const PROTECTION_REASONS: Record<ProtectionCode, string> = {
   noFiles: 'A claim is in use, but has no files. Its program may write elsewhere',
   folderSkipped: 'A mounted folder has no Linux path, or is in the backup folder',
   projectFilesMissing: 'The backup lacks a Compose file, or a file that the project needs',
+  imageGone:
+    'An image is in use, but its tag was built again or removed, and no registry is known to have it',
   imageNotSaved: 'An image is not in the backup, and no registry is known to have it',
   noSecretValue: "The backup lacks the value of a swarm's secret",
   notExported: 'An Upsun export lacks a service, a database, a mount or a variable',

@@ -22,7 +22,14 @@ import {
   withProjectNames,
   type DumpCommand,
 } from '../data/dumps/dumpCommands';
-import { findLocalImages, localImageNotes, type LocalImage } from '../images/localImages';
+import { ExportCheck } from '../images/exportCheck';
+import {
+  findLocalImages,
+  imageLacks,
+  localImageNotes,
+  type ImageLack,
+  type LocalImage,
+} from '../images/localImages';
 import { containerTasks, listRunningTasks, type RunningTask } from '../inventory/runningTasks';
 import type { BackupPart } from '../inventory/scope';
 import { readMountedSecrets } from './readMountedSecrets';
@@ -50,8 +57,8 @@ export interface ServiceParts {
   /** Whether the part `dumps` was requested. */
   wantsDumps: boolean;
   images: readonly LocalImage[];
-  /** The names of the images that are neither in the backup nor known to be in a registry. */
-  unsavedImages: readonly string[];
+  /** The images that are neither in the backup nor known to be in a registry. */
+  lackingImages: readonly ImageLack[];
   manifest: Pick<SwarmManifest, 'secrets' | 'dumps' | 'logs' | 'servers' | 'images'>;
   left: SwarmManifest['left'];
   /** Requested dumps that are configured incorrectly. */
@@ -135,7 +142,7 @@ export async function planServiceParts(
     dumps,
     wantsDumps: parts.includes('dumps'),
     images,
-    unsavedImages: images.length > 0 ? [] : found.local.map(({ name }) => name),
+    lackingImages: imageLacks(found, parts.includes('images')),
     tasks,
     servers,
     stoppedDumps,
@@ -256,9 +263,9 @@ function imageEntry({ name, id, nodes }: LocalImage) {
   return { name, ...defined({ id }), folder: imageFolder(name), nodes };
 }
 
-/** Streams an image in the format of `docker save`. It fails if the engine's tar is cut. */
+/** Streams an image in the format of `docker save`. It fails if the engine's tar is cut, or lacks layers. */
 export async function* imageTar(
-  { name, id = name, nodes: [node = ''] }: LocalImage,
+  { name, idOnEngine = name, nodes: [node = ''] }: LocalImage,
   engines: ReadonlyMap<string, DockerEngine>,
   { signal, progress }: RunContext,
   tar = new JoinedTar(`The tar of image ${name}`),
@@ -266,9 +273,13 @@ export async function* imageTar(
   const engine = engines.get(node);
   if (engine === undefined) throw new Error(`No engine has the image ${name} any more.`);
   progress({ phase: `Reading image ${name}` });
-  const request = { query: { names: id }, purpose: `read image ${name}`, signal };
+  const request = { query: { names: idOnEngine }, purpose: `read image ${name}`, signal };
   const { body } = await engine.stream('/images/get', request);
-  for await (const chunk of body as AsyncIterable<Buffer>) yield* tar.push(chunk);
+  const check = new ExportCheck(name);
+  for await (const chunk of body as AsyncIterable<Buffer>) {
+    check.push(chunk);
+    yield* tar.push(chunk);
+  }
   yield* tar.end();
 }
 

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { isCancellation } from '../../../core/errors';
 import { callEngine } from '../engine/callEngine';
 import type { NodeEngine } from '../cluster/engines';
 import type { DockerEngine } from '../engine/engine';
@@ -13,8 +12,6 @@ import {
   type JsonObject,
 } from '../../shared/jsonValues';
 import { isImageName, parseImageName } from '../engine/imageNames';
-
-const REGISTRY_TIMEOUT_SECONDS = 10;
 
 /** What identifies an image, also on another engine. */
 export interface ImageIdentity {
@@ -87,6 +84,31 @@ export async function inspectImage(
   };
 }
 
+const manifestsSchema = z.looseObject({
+  Manifests: z.array(z.looseObject({ ID: z.string() })).nullish(),
+});
+
+/**
+ * Returns the image of a container. When a tag is built again, the containerd store drops the earlier image, although
+ * it runs. An unchanged build has a new ID, but the same manifest for the container's platform.
+ */
+export async function inspectImageOf(
+  engine: DockerEngine,
+  container: unknown,
+  signal: AbortSignal,
+): Promise<EngineImage | undefined> {
+  const own = await inspectImage(engine, textAt(container, 'Image') ?? '', signal);
+  const manifest = textAt(container, 'ImageManifestDescriptor', 'digest');
+  const name = textAt(container, 'Config', 'Image') ?? '';
+  if (own !== undefined || manifest === undefined || !isImageName(name)) return own;
+  const request = { query: { manifests: true }, purpose: 'look for an image', signal };
+  const tagged = await unlessNotFound(
+    engine.json(`/images/${name}/json`, request, manifestsSchema),
+  );
+  const isSame = tagged?.Manifests?.some(({ ID }) => ID === manifest) === true;
+  return isSame ? inspectImage(engine, name, signal) : undefined;
+}
+
 const listSchema = z.array(z.looseObject({ Id: z.string(), Created: z.number().nullish() }));
 
 /** Finds an image on an engine, whatever its ID and its names are there. */
@@ -121,31 +143,6 @@ export function usesContainerdStore({ info }: NodeEngine): boolean {
 
 export function isPodman({ info }: NodeEngine): boolean {
   return 'BuildahVersion' in info;
-}
-
-const distributionSchema = z.looseObject({ Descriptor: z.looseObject({ digest: z.string() }) });
-
-/** Returns the digest that the registry has for a name. No credentials are sent. Podman can't ask a registry. */
-export async function askRegistry(
-  engine: DockerEngine,
-  name: string,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  if (!isImageName(name)) return undefined;
-  const purpose = 'ask the registry for an image';
-  const request = { purpose, signal, timeout: REGISTRY_TIMEOUT_SECONDS };
-  try {
-    const reply = await callEngine(
-      engine,
-      (docker) => docker.getImage(name).distribution(),
-      request,
-      distributionSchema,
-    );
-    return reply.Descriptor.digest;
-  } catch (error) {
-    if (signal.aborted || isCancellation(error)) throw error;
-    return undefined;
-  }
 }
 
 export async function tagImage(

@@ -10,7 +10,7 @@ import {
   type JsonObject,
 } from '../../shared/jsonValues';
 import {
-  inspectImage,
+  inspectImageOf,
   usesContainerdStore,
   type EngineImage,
   type ImageIdentity,
@@ -51,6 +51,8 @@ export interface RecordedImage extends ImageIdentity {
   /** The name with which the container was created. */
   name: string;
   platform: string | undefined;
+  /** False in the backups of versions that saved a container's image by its name. */
+  hasRecord: boolean;
 }
 
 function recordOf(container: unknown) {
@@ -70,6 +72,7 @@ export function recordedImage(container: unknown): RecordedImage {
     fingerprint: record?.Fingerprint,
     created: record?.Created,
     platform: record?.Platform,
+    hasRecord: record !== undefined,
   };
 }
 
@@ -91,9 +94,9 @@ export function imageRecorder(on: NodeEngine, signal: AbortSignal) {
   const images = new Map<string, Promise<EngineImage | undefined>>();
   return async (inspected: JsonObject): Promise<JsonObject> => {
     const id = textAt(inspected, 'Image') ?? '';
-    const pending = images.get(id) ?? inspectImage(on.engine, id, signal);
-    images.set(id, pending);
     const container = withOriginalName(inspected, id);
+    const pending = images.get(id) ?? inspectImageOf(on.engine, container, signal);
+    images.set(id, pending);
     return { ...container, [RECORD_FIELD]: buildRecord(container, await pending, on) };
   };
 }

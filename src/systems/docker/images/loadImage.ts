@@ -2,6 +2,7 @@ import { PassThrough } from 'node:stream';
 import { messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { NodeEngine } from '../cluster/engines';
+import { withoutDigest } from '../engine/imageNames';
 import { untilWritable } from '../engine/untilWritable';
 import type { ContentSink } from '../archive/walkArchive';
 import { inspectImage, tagImage } from './engineImages';
@@ -11,10 +12,12 @@ const UNPACK_TIMEOUT_SECONDS = 600;
 
 /** Sends an image to engines. An image that was saved by its name brings its tag, so an existing tag is put back. */
 export async function loadImage(
-  name: string,
+  storedName: string,
   engines: readonly NodeEngine[],
   { signal, progress, log }: RunContext,
 ): Promise<ContentSink> {
+  // The second image of a tag is stored with its ID added, which is no name for an engine.
+  const name = withoutDigest(storedName);
   progress({ phase: `Loading image ${name}` });
   const tagged = await Promise.all(engines.map(({ engine }) => inspectImage(engine, name, signal)));
   const loads = engines.map(({ engine, node }) => {

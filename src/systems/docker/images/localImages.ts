@@ -4,13 +4,21 @@ import { join } from 'node:path';
 import type { RunContext } from '../../../core/ports';
 import { succeeds } from '../../../core/util/catchErrors';
 import { mapConcurrently } from '../../../core/util/concurrent';
+import { defined } from '../../../core/util/defined';
 import { counted, listText } from '../../../text/figures';
 import type { NodeEngine } from '../cluster/engines';
-import { compareCodeUnits, textAt } from '../../shared/jsonValues';
-import type { Definition } from '../archive/layout';
-import { askRegistry, inspectImage, isPodman, usesContainerdStore } from './engineImages';
+import { compareCodeUnits } from '../../shared/jsonValues';
+import { imageId, type Definition } from '../archive/layout';
 import { shortImageId } from '../engine/imageNames';
-import { mountedImages, recordedImage } from './imageRecord';
+import { askRegistry, type RegistryAnswer } from '../engine/registry';
+import {
+  findImage,
+  inspectImage,
+  isPodman,
+  usesContainerdStore,
+  type EngineImage,
+} from './engineImages';
+import { usedImages, type UsedImage } from './usedImages';
 
 const LOOKUP_CONCURRENCY = 4;
 
@@ -19,6 +27,8 @@ export interface LocalImage {
   name: string;
   /** For an image of containers, which is saved by its ID. A service's image and a mounted one are saved by name. */
   id?: string;
+  /** Differs from `id` after an unchanged build in the containerd store. */
+  idOnEngine?: string;
   /** Nodes that have it. */
   nodes: string[];
   bytes: number;
@@ -26,100 +36,179 @@ export interface LocalImage {
   isCertain: boolean;
 }
 
+/** An image that is in use, but that neither an engine can export, nor a registry is known to have. */
+interface GoneImage {
+  name: string;
+  loginAdvice?: string | undefined;
+}
+
 export interface LocalImages {
   local: LocalImage[];
-  /** The names of images that no reached engine has. */
+  gone: GoneImage[];
+  /** The names of images that no reached engine has, and whose registry could not be asked. */
   unseen: string[];
 }
 
-/**
- * Finds the images of services and containers that no registry is known to have.
- *
- * @param engines by the name of their node
- * @param state the user's state folder
- */
+interface Search {
+  /** By the name of their node. */
+  engines: ReadonlyMap<string, NodeEngine>;
+  /** The user's state folder. */
+  state: string;
+  signal: AbortSignal;
+}
+
+interface Copy {
+  node: string;
+  on: NodeEngine;
+  image: EngineImage;
+}
+
+type Finding = { local?: LocalImage | undefined; gone?: GoneImage; unseen?: string };
+
+/** Finds the images of services and containers that no registry is known to have. */
 export async function findLocalImages(
   definitions: readonly Definition[],
-  engines: ReadonlyMap<string, NodeEngine>,
+  engines: Search['engines'],
   state: string,
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<LocalImages> {
-  const found: LocalImages = { local: [], unseen: [] };
-  await mapConcurrently(
-    usedImages(definitions),
-    LOOKUP_CONCURRENCY,
-    async ({ digests, ...used }) => {
-      const local: LocalImage = { ...used, nodes: [], bytes: 0, isCertain: true };
-      let isSeen = false;
-      for (const [node, on] of engines) {
-        const image = await inspectImage(on.engine, used.id ?? used.name, signal);
-        if (image === undefined) continue;
-        isSeen = true;
-        const names = [...new Set([...image.digests, ...digests])];
-        if (await isInRegistry(names, on, state, signal)) continue;
-        local.nodes.push(node);
-        local.bytes = image.bytes;
-        local.isCertain &&= names.length === 0;
-      }
-      if (local.nodes.length > 0) found.local.push(local);
-      else if (!isSeen) found.unseen.push(used.name);
-    },
+  const search = { engines, state, signal };
+  const findings = await mapConcurrently(usedImages(definitions), LOOKUP_CONCURRENCY, (used) =>
+    used.runs || used.pinned ? findExact(used, search) : findByName(used.name, search),
   );
-  found.local.sort((a, b) => compareCodeUnits(a.name, b.name));
-  found.unseen.sort();
-  return found;
+  return {
+    local: withDistinctNames(findings.flatMap(({ local }) => local ?? [])),
+    gone: findings.flatMap(({ gone }) => gone ?? []),
+    unseen: [...new Set(findings.flatMap(({ unseen }) => unseen ?? []))].sort(),
+  };
 }
 
-/** Lists the images under different names: a tag that stands for several images gets their IDs added. */
-function usedImages(definitions: readonly Definition[]) {
-  const images = new Map<string, { name: string; id?: string; digests: readonly string[] }>();
-  const withoutDigest = (name: string) => name.replace(/@.*$/, '');
-  for (const { kind, value } of definitions) {
-    const name = textAt(value, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Image');
-    if (kind !== 'service' || name === undefined) continue;
-    images.set(withoutDigest(name), { name: withoutDigest(name), digests: [] });
+/** For a service without a digest, and for a mount, which get what the name refers to. */
+async function findByName(name: string, search: Search): Promise<Finding> {
+  const copies = await findCopies(search, (on) => inspectImage(on.engine, name, search.signal));
+  if (copies.length > 0) return { local: await unlessInRegistry(name, copies, [], search) };
+  const [on] = search.engines.values();
+  const { digest, isAbsent } = on ? await askRegistry(on.engine, name, search.signal) : {};
+  if (digest !== undefined) return {};
+  return isAbsent ? { gone: { name } } : { unseen: name };
+}
+
+/** For a container, and for a service with a digest. If their image is gone, that of their tag is saved instead. */
+async function findExact(used: UsedImage, search: Search): Promise<Finding> {
+  const { name, digests, runs, pinned = '' } = used;
+  const { signal } = search;
+  const copies = await findCopies(search, ({ engine }) =>
+    runs ? findImage(engine, runs, signal) : inspectImage(engine, pinned, signal),
+  );
+  const findTag = () => findCopies(search, ({ engine }) => inspectImage(engine, name, signal));
+  if (copies.length > 0) {
+    const local = await unlessInRegistry(name, copies, digests, search);
+    if (local === undefined) return {};
+    const { id } = copies.find(({ node }) => node === local.nodes[0])?.image ?? {};
+    if (runs) return { local: { ...local, id: runs.id, ...defined({ idOnEngine: id }) } };
+    // A service's image is saved by its tag.
+    const nodes = (await findTag()).flatMap(({ node, image }) => (image.id === id ? node : []));
+    if (nodes.length > 0) return { local: { ...local, nodes } };
   }
-  for (const { kind, value } of definitions) {
-    if (kind !== 'container') continue;
-    const { id, name: fullName, digests } = recordedImage(value);
-    if ([...images.values()].some((one) => one.id === id)) continue;
-    const tag = withoutDigest(fullName);
-    const name = images.has(tag) ? `${tag}@${shortImageId(id)}` : tag;
-    images.set(name, { name, id, digests });
+  const [on] = search.engines.values();
+  const { digest, isAbsent, loginAdvice } = on ? await askForAny(digests, on, search) : {};
+  if (digest !== undefined) return {};
+  const tagged = await findTag();
+  const local = await unlessInRegistry(name, tagged, [], search);
+  // A node that is not reached may have pulled a service's image.
+  if (!runs && copies.length === 0 && !isAbsent)
+    return tagged.length > 0 ? { local } : { unseen: name };
+  return { local, gone: { name, loginAdvice } };
+}
+
+async function findCopies(
+  { engines }: Search,
+  inspect: (on: NodeEngine) => Promise<EngineImage | undefined>,
+): Promise<Copy[]> {
+  const copies: Copy[] = [];
+  for (const [node, on] of engines) {
+    const image = await inspect(on);
+    if (image !== undefined) copies.push({ node, on, image });
   }
-  for (const name of definitions.flatMap(({ value }) => mountedImages(value))) {
-    if (!images.has(name)) images.set(name, { name, digests: [] });
-  }
-  return [...images.values()];
+  return copies;
 }
 
 /**
  * The classic image store records a digest only when an image is pulled or pushed (moby `api/types/image`). The
- * containerd store and Podman give one to every image, so there the registry is asked. Its confirmation is remembered,
- * because Docker Hub counts each question as a pull.
+ * containerd store and Podman give one to every image, so there the registry is asked.
  */
-async function isInRegistry(
+async function unlessInRegistry(
+  name: string,
+  copies: readonly Copy[],
+  digests: readonly string[],
+  search: Search,
+): Promise<LocalImage | undefined> {
+  const local: LocalImage = { name, nodes: [], bytes: 0, isCertain: true };
+  for (const { node, on, image } of copies) {
+    const names = [...new Set([...image.digests, ...digests])];
+    if (names.length > 0 && !usesContainerdStore(on) && !isPodman(on)) continue;
+    if ((await askForAny(names, on, search)).digest !== undefined) continue;
+    local.nodes.push(node);
+    local.bytes = image.bytes;
+    local.isCertain &&= names.length === 0;
+  }
+  return local.nodes.length > 0 ? local : undefined;
+}
+
+/** A registry's confirmation is remembered, because Docker Hub counts each question as a pull. */
+async function askForAny(
   digests: readonly string[],
   on: NodeEngine,
-  state: string,
-  signal: AbortSignal,
-): Promise<boolean> {
-  if (!usesContainerdStore(on) && !isPodman(on)) return digests.length > 0;
+  { state, signal }: Search,
+): Promise<RegistryAnswer> {
   const folder = join(state, 'registry-images');
+  let answer: RegistryAnswer = {};
   for (const name of digests) {
     const mark = join(folder, createHash('sha256').update(name).digest('hex'));
-    if (await succeeds(stat(mark))) return true;
-    if ((await askRegistry(on.engine, name, signal)) === undefined) continue;
+    if (await succeeds(stat(mark))) return { digest: name };
+    answer = await askRegistry(on.engine, name, signal);
+    if (answer.digest === undefined) continue;
     await succeeds(mkdir(folder, { recursive: true }).then(() => writeFile(mark, '')));
-    return true;
+    break;
   }
-  return false;
+  return answer;
+}
+
+/** An image that is saved by its tag has that name. Further images of the tag get their IDs added. */
+function withDistinctNames(images: readonly LocalImage[]): LocalImage[] {
+  const named = new Map<string, LocalImage>();
+  for (const image of images) if (image.id === undefined) named.set(image.name, image);
+  for (const image of images) {
+    if (image.id === undefined) continue;
+    const name = named.has(image.name) ? `${image.name}@${shortImageId(image.id)}` : image.name;
+    named.set(name, { ...image, name });
+  }
+  return [...named.values()].sort((a, b) => compareCodeUnits(a.name, b.name));
+}
+
+export interface ImageLack {
+  id: string;
+  cause: 'imageNotSaved' | 'imageGone';
+  problem?: string;
+}
+
+/** Lists the images that a backup lacks, for its verdict. @param areWanted whether it has the part `images` */
+export function imageLacks({ local, gone }: LocalImages, areWanted: boolean): ImageLack[] {
+  const lacks = areWanted
+    ? gone.map(({ name, loginAdvice }): ImageLack => {
+        return { id: imageId(name), cause: 'imageGone', ...defined({ problem: loginAdvice }) };
+      })
+    : [...local, ...gone].map(({ name }): ImageLack => ({
+        id: imageId(name),
+        cause: 'imageNotSaved',
+      }));
+  return [...new Map(lacks.map((lack) => [lack.id, lack])).values()];
 }
 
 /** Names the images that a backup lacks and a restore may not find. */
 export function localImageNotes({ local, unseen }: LocalImages, areSaved: boolean): string[] {
   const note = (isCertain: boolean, what: string) => {
-    const names = local.flatMap((one) => (one.isCertain === isCertain ? one.name : []));
+    const names = local.flatMap((image) => (image.isCertain === isCertain ? image.name : []));
     if (areSaved || names.length === 0) return [];
     return `${counted(names.length, 'image')} ${what}: ${listText(names)}. To include them, add the part "images".`;
   };
@@ -128,6 +217,6 @@ export function localImageNotes({ local, unseen }: LocalImages, areSaved: boolea
     note(false, 'in no registry, or in one that could not be asked'),
     unseen.length === 0
       ? []
-      : `Whether a registry has ${listText(unseen)} is not known: no reached engine has it.`,
+      : `Whether a registry has ${listText(unseen)} is not known: no reached engine has it, and the registry could not be asked.`,
   ].flat();
 }

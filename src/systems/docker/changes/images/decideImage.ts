@@ -5,48 +5,41 @@ import { BLOCKER_CODES, type ObjectBlocker, type PlanInput } from '../model';
 import { isSameImage } from '../../images/engineImages';
 import { isTag, shortImageId, shortImageName } from '../../engine/imageNames';
 import { recordedImage, withImageId } from '../../images/imageRecord';
+import type { ImageLocation } from './imageLocation';
 import { allowsTag, nameToRun, wantsTag } from './locateImage';
 
 type Input = Pick<PlanInput, 'source' | 'choices' | 'facts'>;
 
 /** Returns the blocker of a container whose image can't be had. */
-export function imageBlockers(
-  { id, value }: Definition,
-  { facts, choices }: Input,
-): ObjectBlocker[] {
-  const location = facts.containerImages?.get(id);
+export function imageBlockers({ id, value }: Definition, input: Input): ObjectBlocker[] {
+  const location = input.facts.containerImages?.get(id);
   if (location === undefined || location.source !== undefined) return [];
+  const { tag, registryTag, storedTag, loginAdvice } = location;
   const image = recordedImage(value);
-  const name = nameToRun(image, choices);
+  const name = nameToRun(image, input);
   const code = BLOCKER_CODES.imageMissing;
-  const hasTag = location.tag !== 'absent' || location.registryTag !== undefined;
-  if (hasTag && wantsTag(choices)) return [];
-  const [digest] = wantsTag(choices) ? [name] : image.digests;
-  const advice =
-    digest === undefined
-      ? 'Load or build the image first.'
-      : `If the registry needs a login, run \`docker pull ${digest}\` on the machine first. Otherwise, load or build the image.`;
-  if (!hasTag) {
-    const reason = `The engine lacks the image ${name}, and its registry does not provide it. ${advice}`;
-    return [{ code, reason }];
-  }
-  const reason = `It ran the image ${shortImageId(image.id)}, which neither the engine, its registry nor the backup provides. ${advice} If you accept this, it runs today's ${name}, which may not read its data.`;
+  const hasTag = tag !== 'absent' || registryTag !== undefined || storedTag !== undefined;
+  if (hasTag && wantsTag(image, input)) return [];
+  const advice = loginAdvice ?? 'Its registry does not provide it. Load or build the image first.';
+  if (!hasTag) return [{ code, reason: `The engine lacks the image ${name}. ${advice}` }];
+  const reason = `It ran the image ${shortImageId(image.id)}, which neither the engine nor the backup has. ${advice} If you accept this, it runs ${otherImageText(name, location)}, which may not read its data.`;
   return [{ code, acceptable: true, reason }];
 }
 
+function otherImageText(name: string, { storedTag }: ImageLocation): string {
+  return storedTag === undefined ? `today's ${name}` : `the backup's ${name}`;
+}
+
 /** Says if a container's tag has moved, and what follows from that. */
-export function imageNote(
-  { id, value }: Definition,
-  { facts, choices }: Input,
-): string | undefined {
-  const location = facts.containerImages?.get(id);
+export function imageNote({ id, value }: Definition, input: Input): string | undefined {
+  const location = input.facts.containerImages?.get(id);
   if (location === undefined) return undefined;
   const { source, tag, registryTag } = location;
   const image = recordedImage(value);
-  const name = nameToRun(image, choices);
+  const name = nameToRun(image, input);
   if (source === undefined) {
-    const isOther = wantsTag(choices) && tag !== 'same';
-    return isOther ? `It runs today's ${name}, which may not be the image that it ran.` : undefined;
+    if (!wantsTag(image, input) || tag === 'same') return undefined;
+    return `It runs ${otherImageText(name, location)}, which may not be the image that it ran.`;
   }
   if (source.from === 'tag') {
     return `The backup has no digest of ${name}. The tag is pulled first, and the restore stops if it has moved.`;
@@ -72,9 +65,9 @@ export function runsOtherImage({ id, value }: Definition, live: Definition, inpu
 }
 
 /** Returns a container of the backup as it would be with the image of an existing one, to compare their settings. */
-export function withImageOf(definition: Definition, live: Definition, { choices }: Input) {
+export function withImageOf(definition: Definition, live: Definition, input: Input) {
   const value = withImageId(definition.value as JsonObject, textAt(live.value, 'Image') ?? '');
-  const isRenamed = recordedImage(live.value).name === nameToRun(recordedImage(value), choices);
+  const isRenamed = recordedImage(live.value).name === nameToRun(recordedImage(value), input);
   if (!isRenamed) return { ...definition, value };
   const Config = { ...(value.Config as JsonObject), Image: recordedImage(live.value).name };
   return { ...definition, value: { ...value, Config } };

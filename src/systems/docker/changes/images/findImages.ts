@@ -2,31 +2,50 @@ import type { RunContext } from '../../../../core/ports';
 import { mapConcurrently } from '../../../../core/util/concurrent';
 import { imagesSchema } from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
+import type { DockerEngine } from '../../engine/engine';
 import type { ReachedEngines } from '../../cluster/engines';
-import type { TargetFacts } from '../model';
-import { askRegistry, inspectImage } from '../../images/engineImages';
-import { parseImageName, withTag } from '../../engine/imageNames';
+import { askRegistry } from '../../engine/registry';
+import type { ServiceImageState } from './imageLocation';
+import { inspectImage } from '../../images/engineImages';
+import { mayBePrivate, parseImageName, withTag } from '../../engine/imageNames';
 
 const LOOKUP_CONCURRENCY = 4;
 
-/**
- * Looks for the images of services in the engines' lists, then one by one on every engine (lists lack some spellings of
- * a name), then in their registry. No credentials are sent, so an image that needs them counts as missing.
- */
+/** Looks for the images of services on the engines, and in their registries. */
 export async function findImages(
   names: readonly string[],
-  reached: ReachedEngines,
+  { main, all }: ReachedEngines,
   { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
-): Promise<TargetFacts['images']> {
-  const found = new Map<string, 'found' | 'missing'>();
-  const all = [...new Set(names)];
-  const total = all.length;
-  const listed = total === 0 ? new Set<string>() : await listImageNames(reached, signal);
-  for (const name of all) if (listed.has(listedName(name))) found.set(name, 'found');
-  const unlisted = all.filter((name) => !found.has(name));
-  await mapConcurrently(unlisted, LOOKUP_CONCURRENCY, async (name) => {
+): Promise<Map<string, ServiceImageState>> {
+  const found = new Map<string, ServiceImageState>();
+  const wanted = [...new Set(names)];
+  const total = wanted.length;
+  if (total === 0) return found;
+  const lists = await Promise.all(all.map(({ engine }) => listImageNames(engine, signal)));
+  const stateOf = async (name: string): Promise<ServiceImageState> => {
+    const isListed = lists.map((list) => list.has(listedName(name)));
+    // A private image needs a login also if the engines have it, for the nodes that join later.
+    if (isListed.includes(true) && !mayBePrivate(name)) return 'found';
+    // Lists lack some spellings of a name.
+    const isOnEngine = await Promise.all(
+      all.map(
+        async ({ engine }, index) =>
+          isListed[index] === true || (await inspectImage(engine, name, signal)) !== undefined,
+      ),
+    );
+    const engines = !isOnEngine.includes(true)
+      ? 'none'
+      : isOnEngine.includes(false)
+        ? 'some'
+        : 'all';
+    if (engines !== 'none' && !mayBePrivate(name)) return 'found';
+    const { digest, loginAdvice } = await askRegistry(main.engine, name, signal);
+    if (loginAdvice !== undefined) return { loginAdvice, engines };
+    return digest === undefined && engines === 'none' ? 'missing' : 'found';
+  };
+  await mapConcurrently(wanted, LOOKUP_CONCURRENCY, async (name) => {
     progress({ phase: 'Looking for images', done: found.size, total, unit: 'records' });
-    found.set(name, (await imageExists(name, reached, signal)) ? 'found' : 'missing');
+    found.set(name, await stateOf(name));
   });
   return found;
 }
@@ -37,30 +56,10 @@ function listedName(name: string): string {
   return digest === undefined ? withTag(name) : `${repository}@${digest}`;
 }
 
-async function listImageNames({ all }: ReachedEngines, signal: AbortSignal): Promise<Set<string>> {
-  const lists = await Promise.all(
-    all.map(({ engine }) =>
-      callEngine(
-        engine,
-        (docker) => docker.listImages(),
-        { purpose: 'list its images', signal },
-        imagesSchema,
-      ),
-    ),
-  );
-  const images = lists.flat();
+async function listImageNames(engine: DockerEngine, signal: AbortSignal): Promise<Set<string>> {
+  const request = { purpose: 'list its images', signal };
+  const images = await callEngine(engine, (docker) => docker.listImages(), request, imagesSchema);
   return new Set(
     images.flatMap(({ RepoTags, RepoDigests }) => [...(RepoTags ?? []), ...(RepoDigests ?? [])]),
   );
-}
-
-async function imageExists(
-  name: string,
-  { main, all }: ReachedEngines,
-  signal: AbortSignal,
-): Promise<boolean> {
-  for (const { engine } of all) {
-    if ((await inspectImage(engine, name, signal)) !== undefined) return true;
-  }
-  return (await askRegistry(main.engine, name, signal)) !== undefined;
 }

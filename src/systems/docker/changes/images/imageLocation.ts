@@ -14,4 +14,17 @@ export interface ImageLocation {
   tag: 'same' | 'other' | 'absent';
   /** What it refers to in the registry. `unknown`: some image. Undefined without an answer. */
   registryTag: 'same' | 'other' | 'unknown' | undefined;
+  /** The folder of the tag's image in the backup, if the engine lacks the tag and `source` is undefined. */
+  storedTag?: string | undefined;
+  /** Set if a login at the registry is missing or was refused. */
+  loginAdvice?: string | undefined;
 }
+
+/** What is known about the image of a service. `stored`: no engine has it, but the backup does. */
+export type ServiceImageState =
+  | 'found'
+  | 'missing'
+  | 'stored'
+  | 'unknown'
+  /** A login at its registry is missing or was refused. `engines` says which of them have the image. */
+  | { loginAdvice: string; engines: 'all' | 'some' | 'none' };

@@ -1,42 +1,39 @@
-import type { RestoreChoices } from '../../../../core/model/model';
 import type { RunContext } from '../../../../core/ports';
 import { mapConcurrently } from '../../../../core/util/concurrent';
 import type { NodeEngine } from '../../cluster/engines';
 import type { Definition, SwarmManifest } from '../../archive/layout';
 import { acceptsBlocker, answeredYes, BLOCKER_CODES, type PlanInput } from '../model';
-import {
-  askRegistry,
-  findImage,
-  inspectImage,
-  isPodman,
-  isSameImage,
-} from '../../images/engineImages';
-import { isTag, parseImageName } from '../../engine/imageNames';
+import { findImage, inspectImage, isPodman, isSameImage } from '../../images/engineImages';
+import { isTag, parseImageName, withoutDigest } from '../../engine/imageNames';
+import { askRegistry } from '../../engine/registry';
 import { recordedImage, type RecordedImage } from '../../images/imageRecord';
-import type { ImageLocation, ImageSource } from './imageLocation';
+import type { ImageLocation } from './imageLocation';
 
 const LOOKUP_CONCURRENCY = 4;
 
 type Input = Pick<PlanInput, 'source' | 'choices'>;
 
-export function wantsTag(choices: RestoreChoices): boolean {
-  return answeredYes(choices, 'stripDigest');
+/** Whether a container is to run what its tag refers to today. That never holds for an image that the backup has. */
+export function wantsTag(image: RecordedImage, { source, choices }: Input): boolean {
+  return answeredYes(choices, 'stripDigest') && !storedImage(image, source.manifest);
 }
 
 /** Whether a container may run the image that its tag refers to, if the recorded image is not there. */
-export function allowsTag(image: RecordedImage, { source, choices }: Input): boolean {
-  const stored = storedImage(image, source.manifest);
+export function allowsTag(image: RecordedImage, input: Input): boolean {
+  const stored = storedImage(image, input.source.manifest);
   // Earlier versions saved an image by its name, and loading it can change its ID.
   const isSavedByName = stored !== undefined && stored.id === undefined;
-  return wantsTag(choices) || acceptsBlocker(choices, BLOCKER_CODES.imageMissing) || isSavedByName;
+  const isAccepted = acceptsBlocker(input.choices, BLOCKER_CODES.imageMissing);
+  return wantsTag(image, input) || isAccepted || isSavedByName;
 }
 
-function storedImage(image: RecordedImage, { images = [] }: SwarmManifest) {
-  const isEarlierBackup = image.fingerprint === undefined;
-  return (
-    images.find(({ id }) => id === image.id) ??
-    images.find(({ id, name }) => isEarlierBackup && id === undefined && name === image.name)
-  );
+function storedImage(image: RecordedImage, manifest: SwarmManifest) {
+  const byId = manifest.images?.find(({ id }) => id === image.id);
+  return byId ?? (image.hasRecord ? undefined : storedByName(image.name, manifest));
+}
+
+export function storedByName(wanted: string, { images = [] }: SwarmManifest) {
+  return images.find(({ id, name }) => id === undefined && name === wanted);
 }
 
 /**
@@ -69,10 +66,11 @@ export async function locateImages(
 }
 
 /** Whether another container has a newer image under the same name. An absent tag is set to the newest. */
-export function leavesTagToNewer({ value, node }: Definition, { source, choices }: Input): boolean {
-  if (wantsTag(choices)) return false;
-  const { name, created = 0 } = recordedImage(value);
-  return source.definitions.some((one) => {
+export function leavesTagToNewer({ value, node }: Definition, input: Input): boolean {
+  const image = recordedImage(value);
+  if (wantsTag(image, input)) return false;
+  const { name, created = 0 } = image;
+  return input.source.definitions.some((one) => {
     if (one.kind !== 'container' || one.node !== node) return false;
     const other = recordedImage(one.value);
     return other.name === name && (other.created ?? 0) > created;
@@ -85,49 +83,58 @@ async function locateImage(
   input: Input,
   signal: AbortSignal,
 ): Promise<ImageLocation> {
-  const name = nameToRun(image, input.choices);
+  const name = nameToRun(image, input);
   const tagged = await inspectImage(on.engine, name, signal);
   const tag = tagged === undefined ? 'absent' : isSameImage(tagged, image) ? 'same' : 'other';
   const known = image.digests.map((one) => parseImageName(one).digest);
   const isWorthAsking = isTag(name, image.id) && (tag === 'absent' || known.length > 0);
-  const digest = isWorthAsking ? await askRegistry(on.engine, name, signal) : undefined;
+  const { digest, loginAdvice } = isWorthAsking ? await askRegistry(on.engine, name, signal) : {};
   const compared = [...known, image.id].includes(digest) ? 'same' : 'other';
-  const found: Omit<ImageLocation, 'source'> = {
+  const found: ImageLocation = {
+    source: undefined,
     tag,
     registryTag: digest === undefined ? undefined : known.length === 0 ? 'unknown' : compared,
+    loginAdvice,
   };
   if (isPodman(on) && isWorthAsking) found.registryTag = 'unknown';
-  if (wantsTag(input.choices) && isTag(name, image.id)) return { ...found, source: undefined };
-  return { ...found, source: await findSource(image, found, on, input, signal) };
+  const hasTag = tag !== 'absent' || found.registryTag !== undefined;
+  if (!(wantsTag(image, input) && isTag(name, image.id) && hasTag)) {
+    Object.assign(found, await findSource(image, found, on, input, signal));
+  }
+  if (found.source === undefined && tag === 'absent') {
+    found.storedTag = storedByName(name, input.source.manifest)?.folder;
+  }
+  return found;
 }
 
 async function findSource(
   image: RecordedImage,
-  { tag, registryTag }: Omit<ImageLocation, 'source'>,
+  { tag, registryTag, loginAdvice }: ImageLocation,
   on: NodeEngine,
-  { source }: Input,
+  { source: { manifest } }: Input,
   signal: AbortSignal,
-): Promise<ImageSource | undefined> {
+): Promise<Pick<ImageLocation, 'source' | 'loginAdvice'>> {
   if (tag === 'same' || (await findImage(on.engine, image, signal)) !== undefined) {
-    return { from: 'engine' };
+    return { source: { from: 'engine' } };
   }
   // In an earlier backup from the containerd store, the ID is a digest.
   const idAsDigest = isTag(image.name, image.id)
     ? [`${parseImageName(image.name).repository}@${image.id}`]
     : [];
   for (const name of image.digests.length > 0 ? image.digests : idAsDigest) {
-    if ((await askRegistry(on.engine, name, signal)) !== undefined) {
-      return { from: 'registry', name };
-    }
+    const answer = await askRegistry(on.engine, name, signal);
+    if (answer.digest !== undefined) return { source: { from: 'registry', name } };
+    loginAdvice ??= answer.loginAdvice;
   }
-  const stored = storedImage(image, source.manifest);
-  if (stored !== undefined) return { from: 'backup', folder: stored.folder };
+  const stored = storedImage(image, manifest);
+  if (stored !== undefined) return { source: { from: 'backup', folder: stored.folder } };
   const [name] = image.digests;
-  if (name !== undefined) return isPodman(on) ? { from: 'registry', name } : undefined;
-  return tag === 'absent' && registryTag !== undefined ? { from: 'tag' } : undefined;
+  if (name !== undefined && isPodman(on)) return { source: { from: 'registry', name } };
+  const mayBeTag = name === undefined && tag === 'absent' && registryTag !== undefined;
+  return { source: mayBeTag ? { from: 'tag' } : undefined, loginAdvice };
 }
 
 /** Returns the name of a container's image. With `stripDigest`, a name that has a tag and a digest loses the digest. */
-export function nameToRun({ name }: RecordedImage, choices: RestoreChoices): string {
-  return wantsTag(choices) ? name.replace(/@.*$/, '') : name;
+export function nameToRun(image: RecordedImage, input: Input): string {
+  return wantsTag(image, input) ? withoutDigest(image.name) : image.name;
 }

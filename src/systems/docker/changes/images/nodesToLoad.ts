@@ -1,5 +1,6 @@
 import type { NodeEngine } from '../../cluster/engines';
-import { askRegistry, inspectImage } from '../../images/engineImages';
+import { askRegistry } from '../../engine/registry';
+import { inspectImage } from '../../images/engineImages';
 import type { LiveTarget } from '../target';
 
 /**
@@ -16,6 +17,6 @@ export async function nodesToLoad(
     if ((await inspectImage(on.engine, image, signal)) === undefined) lacking.set(node, on);
   }
   if (lacking.size === 0) return lacking;
-  const isInRegistry = (await askRegistry(reached.main.engine, image, signal)) !== undefined;
-  return isInRegistry ? new Map() : lacking;
+  const { digest } = await askRegistry(reached.main.engine, image, signal);
+  return digest === undefined ? lacking : new Map();
 }

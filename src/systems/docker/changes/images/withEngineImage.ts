@@ -34,10 +34,10 @@ export async function withEngineImage(
   { signal, log }: Pick<RunContext, 'signal' | 'log'>,
 ): Promise<Definition> {
   const recorded = recordedImage(container.value);
-  const name = nameToRun(recorded, input.choices);
+  const name = nameToRun(recorded, input);
   let tagged = await inspectImage(engine, name, signal);
   const isTagRight =
-    tagged !== undefined && (wantsTag(input.choices) || isSameImage(tagged, recorded));
+    tagged !== undefined && (wantsTag(recorded, input) || isSameImage(tagged, recorded));
   let image = isTagRight ? tagged : await findImage(engine, recorded, signal);
   if (image === undefined) {
     if (tagged === undefined || !allowsTag(recorded, input)) throw imageLostError(recorded);

@@ -53,8 +53,9 @@ export class ImageRun {
     const { run } = this;
     const { request, live, context } = run;
     const engines = this.definitionsOf('container').flatMap((container) => {
-      const source = this.locations.get(container.id)?.source;
-      return source?.from === 'backup' && source.folder === folder ? run.engineOf(container) : [];
+      const { source, storedTag } = this.locations.get(container.id) ?? {};
+      const needed = source?.from === 'backup' ? source.folder : storedTag;
+      return needed === folder ? run.engineOf(container) : [];
     });
     engines.push(...forLoads, ...(await this.enginesLackingMount(name)));
     if (this.definitionsOf('service').some((service) => serviceImage(service, request) === name)) {
@@ -86,15 +87,16 @@ export class ImageRun {
 
 async function pullFor(
   image: RecordedImage,
-  { source }: ImageLocation,
+  { source, storedTag }: ImageLocation,
   engine: DockerEngine,
   input: Input,
   context: RunContext,
 ): Promise<void> {
   const { signal, log } = context;
-  const name = nameToRun(image, input.choices);
+  const name = nameToRun(image, input);
   const isPresent = async () => (await findImage(engine, image, signal)) !== undefined;
   if (source?.from === 'engine' || source?.from === 'backup') return;
+  if (storedTag !== undefined && allowsTag(image, input)) return;
   if (source?.from === 'registry') {
     try {
       // Another container may have the same image.

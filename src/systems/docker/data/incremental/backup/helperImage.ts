@@ -1,10 +1,12 @@
 import { messageOf, throwIfCancelled } from '../../../../../core/errors';
 import { incrementalSettingsOf } from '../../../../../core/incremental/settings';
 import type { RunContext } from '../../../../../core/ports';
+import { defined } from '../../../../../core/util/defined';
 import { resticErrors } from '../../../../../restic/errors';
 import type { DockerConnections } from '../../../cluster/connections';
-import { askRegistry, inspectImage, isPodman } from '../../../images/engineImages';
+import { inspectImage, isPodman } from '../../../images/engineImages';
 import { pullImage } from '../../../engine/pullImage';
+import { askRegistry } from '../../../engine/registry';
 import type { HelperHost } from './resticHelper';
 
 /** Pulls the image if the engine lacks it. @throws `restic.noHelper` */
@@ -29,9 +31,11 @@ export async function assertHelperImage(
   if (image === undefined) return;
   for (const on of (await connections.reach(signal, log)).all) {
     if (isPodman(on) || (await inspectImage(on.engine, image, signal)) !== undefined) continue;
-    if ((await askRegistry(on.engine, image, signal)) !== undefined) continue;
+    const { digest, loginAdvice } = await askRegistry(on.engine, image, signal);
+    if (digest !== undefined) continue;
     throw resticErrors.noHelper({
       message: `${on.node} lacks the image ${image} for incremental backups, and does not find it in its registry.`,
+      ...defined({ next: loginAdvice }),
     });
   }
 }
