@@ -9,7 +9,7 @@ A blocker stops a [restore](../swarm.md#restore) before it changes anything. Som
 | \`imageMissing\` | Nodes lack the image, and its registry does not provide it or needs a login | The service is created, and its tasks wait |
 | \`nodeLabelGone\` | No node meets a constraint | The service is created, and its tasks wait |
 | \`nodeMissing\` | The node or its engine is gone: \`--answer node:OLD=NEW\` | |
-| \`volumeInUse\` | Something that a restore can't stop uses the data, such as a job or a \`--rm\` container | Files are added, and other files are kept |
+| \`volumeInUse\` | Something that a restore can't stop uses the data, such as a \`--rm\` container | Files are added, and other files are kept |
 | \`volumeMissing\` | A service mounts a volume that is not restored | It is created empty |
 | \`volumeSplit\` | A task may not find its volume, because the name or the node differs | The service mounts the new name everywhere |
 | \`mountedElsewhere\` | The data is on a device, or a driver stores it | It is written there. Existing files are kept, and are then a conflict |

@@ -9,6 +9,7 @@ import { UNDUMPED } from '../../protection/reasons';
 const OTHER_CAUSES = new Set([
   ...UNDUMPED,
   'helperFails',
+  'imageGone',
   'imageNotSaved',
   'noFiles',
   'noSecretValue',

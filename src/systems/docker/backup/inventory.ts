@@ -85,10 +85,7 @@ export async function inventoryOf(
       ...secretsWithoutValues(plan),
       ...omitted.lacking,
       ...(local?.stale ?? []),
-      ...plan.serviceParts.unsavedImages.map((name) => ({
-        id: `image/${name}`,
-        cause: 'imageNotSaved' as const,
-      })),
+      ...plan.serviceParts.lackingImages,
       ...plan.unusedExclusions.map(({ field, pattern }): Lacks[number] => ({
         id: patternId(field, pattern),
         cause: 'unusedExclusion',

@@ -13,7 +13,7 @@ import type { RestoreRecord } from '../../../core/model/restoreRecord';
 import type { AnswerName } from '../../../core/model/planCodes';
 import type { DatabaseDump, Definition, DefinitionKind, SwarmManifest } from '../archive/layout';
 import type { NameMap } from '../objects/portable';
-import type { ImageLocation } from './images/imageLocation';
+import type { ImageLocation, ServiceImageState } from './images/imageLocation';
 import type { SparseFiles } from '../../../archives/tar/holes';
 import type { Storage } from '../objects/storage';
 
@@ -124,8 +124,7 @@ export interface TaskTrouble {
 
 /** Facts about the target that take extra requests to find out. */
 export interface TargetFacts {
-  /** `stored`: no engine has the image, but the backup does. */
-  images: ReadonlyMap<string, 'found' | 'missing' | 'stored' | 'unknown'>;
+  images: ReadonlyMap<string, ServiceImageState>;
   /** The nodes that get an image of services from the backup, by the image's name. */
   imageLoads?: ReadonlyMap<string, readonly string[]>;
   /** For the selected services that match the backup, by their IDs in the backup. */

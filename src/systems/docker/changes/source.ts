@@ -35,10 +35,13 @@ export function buildRestoreSource(
   choices: RestoreChoices = {},
 ): RestoreSource {
   assertHeadUnchanged(head, facts);
-  const { manifest, definitions } = head;
+  const { definitions } = head;
   const checksums = new Map(factLines(facts['contents']).map(parseChecksumLine));
   const refused = refusalsOf(facts);
   const refusedOf = (folder: string) => refused.find((one) => one.folder === folder);
+  // An image that was not saved whole has to come from elsewhere.
+  const images = head.manifest.images?.filter(({ folder }) => !refusedOf(folder));
+  const manifest = { ...head.manifest, ...defined({ images }) };
   const lostTimes = new Map(factLines(facts['lostTimes']).map(parseCountLine));
   const acls = new Map(factLines(facts['acls']).map(parseCountLine));
   const sparse = new Map(factLines(facts['sparseFiles']).map(parseSparseLine));

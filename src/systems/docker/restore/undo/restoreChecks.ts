@@ -43,7 +43,6 @@ const NEXT_STEPS: Readonly<Record<string, string>> = {
   [BLOCKER_CODES.modeDiffers]: 'Then undo again, and overwrite the conflict.',
   [BLOCKER_CODES.portTaken]: 'Give that service another port, then undo again.',
   [BLOCKER_CODES.volumeMissing]: 'To get the files back, restore the volume first.',
-  [BLOCKER_CODES.imageMissing]: 'If the registry needs a login, pull the image on the nodes first.',
 };
 
 /** Reads what a restore of the earlier backup would be planned with. */

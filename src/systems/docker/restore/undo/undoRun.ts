@@ -3,6 +3,7 @@ import { fixedPauses, retry } from '../../../../core/util/retry';
 import { listText } from '../../../../text/figures';
 import { failedWrite } from '../../../shared/objects/outcomes';
 import { callEngine } from '../../engine/callEngine';
+import { serviceLoginHeaders } from '../../engine/registry';
 import type { Docker, SwarmObjectKind } from '../../engine/dockerode';
 import type { ClusterEngines } from '../../cluster/engines';
 import type { DockerEngine } from '../../engine/engine';
@@ -202,8 +203,13 @@ export class UndoRun {
     }
     const { signal } = this.context;
     const purpose = `create the service ${name}`;
+    const headers = await serviceLoginHeaders(this.manager, body, signal);
     await unlessNameTaken(
-      callEngine(this.manager, (docker) => docker.createService(spec), { purpose, signal }),
+      callEngine(this.manager, (docker) => docker.createService(spec), {
+        headers,
+        purpose,
+        signal,
+      }),
     );
     this.written.set(path, body);
   }
@@ -218,6 +224,7 @@ export class UndoRun {
       const options = { _query: { version: objectVersion(live.value) }, _body: body };
       try {
         await callEngine(this.manager, (docker) => handleOf(docker, now).update(options), {
+          headers: await serviceLoginHeaders(this.manager, body, signal),
           purpose,
           signal,
         });

@@ -7,6 +7,7 @@ import { callEngine } from '../../engine/callEngine';
 import type { SwarmObjectKind } from '../../engine/dockerode';
 import type { ReachedEngines } from '../../cluster/engines';
 import { EngineStatusError } from '../../engine/errors';
+import { serviceLoginHeaders } from '../../engine/registry';
 import { objectAt, pickKeys, textAt, type JsonObject } from '../../../shared/jsonValues';
 import { type Definition, type DefinitionKind, findDefinition } from '../../archive/layout';
 import type { DockerConnections } from '../../cluster/connections';
@@ -51,6 +52,7 @@ export async function updateObject(
     );
     const options = { _query: { version: objectVersion(live) }, _body: change(live) };
     await callEngine(manager, (docker) => docker.getObject(kind, id).update(options), {
+      headers: await serviceLoginHeaders(manager, options._body, signal),
       purpose,
       signal,
     });

@@ -17,6 +17,7 @@ import { buildCreateRequest, type TargetIds } from '../../objects/createRequest'
 import { publishedPorts, withoutPorts } from '../../objects/servicePorts';
 import { updateObject } from './applyObjects';
 import { HOLDER } from './holdServices';
+import { serviceLoginHeaders } from '../../engine/registry';
 
 /**
  * Whether a written service gets tasks.
@@ -57,7 +58,8 @@ export async function applyService(
   const spec = specToStart(body, start, context.clock.now());
   const note = start === 'finished' || start === 'stopped' ? ` ${idleText(name, body, start)}` : '';
   if (change.action === 'create') {
-    const request = { purpose: `create the service ${name}`, signal };
+    const headers = await serviceLoginHeaders(manager, spec, signal);
+    const request = { headers, purpose: `create the service ${name}`, signal };
     await whenPortsAreFree(() =>
       callEngine(manager, (docker) => docker.createService(spec), request),
     );

@@ -4,6 +4,7 @@ import { objectAt, textAt, type JsonObject } from '../../../shared/jsonValues';
 import { type Definition, isServiceList } from '../../archive/layout';
 import { mountMatchesVolume } from '../../inventory/volumes';
 import { missingServiceFolders } from '../../changes/decideFolder';
+import { serviceImageBlockers, serviceLoginNote } from '../../changes/images/decideServiceImage';
 import { shortListText } from '../../changes/decideNetwork';
 import { differencesFromLive, expectedService, serviceOptions } from '../../changes/expectedState';
 import {
@@ -72,7 +73,8 @@ export function decideService(definition: Definition, planning: Planning): Objec
     const blockers = serviceBlockers(placed, target, planning);
     if (obstacle !== undefined)
       blockers.push({ code: BLOCKER_CODES.volumeSplit, acceptable: true, reason: obstacle });
-    const notes = [note, loadNote].filter((text) => text !== undefined);
+    const loginNote = serviceLoginNote(serviceImage(definition, planning), target, planning);
+    const notes = [note, loadNote, loginNote].filter((text) => text !== undefined);
     return createUnlessBlocked(blockers, planning, notes.join(' ') || undefined);
   };
   const decision = decideByRules(placed, planning, {
@@ -175,14 +177,7 @@ function serviceBlockers(
     if (problem !== undefined) found.push(problem);
   }
   found.push(...missingServiceFolders(definition, planning));
-  const image = serviceImage(definition, planning);
-  if (image !== undefined && planning.facts.images.get(image) === 'missing') {
-    found.push({
-      code: BLOCKER_CODES.imageMissing,
-      acceptable: true,
-      reason: `The image ${image} is on no engine, and its registry does not provide it, so no task can start.${storedTagAdvice(image, planning)}`,
-    });
-  }
+  found.push(...serviceImageBlockers(serviceImage(definition, planning), target, planning));
   const gone = unmetConstraints(spec, planning);
   if (gone.length > 0) {
     found.push({
@@ -192,14 +187,6 @@ function serviceBlockers(
     });
   }
   return found;
-}
-
-/** A backup stores the image of a service under its tag, which may refer to another image than the digest does. */
-function storedTagAdvice(image: string, { source }: Planning): string {
-  const tag = image.replace(/@.*$/, '');
-  const isStored = source.manifest.images?.some(({ name, id }) => name === tag && !id);
-  if (!isStored) return '';
-  return ` The backup contains ${tag}, without the digest. To run that image, restore with \`--answer stripDigest=yes\`.`;
 }
 
 /** Returns the image reference that the restored service will use. */
