@@ -18,7 +18,7 @@ import {
 } from './clusterRecords';
 import { backupFolderError, backupFolderErrors } from '../host/fs/errors';
 import { FOLDER_MODE, assertFolderWritable, renameSynced, type StepHook } from '../host/fs/files';
-import { lockCluster } from './clusterLock';
+import { livingHolder, lockCluster } from './clusterLock';
 import {
   keepUnknownFields,
   replaceManifest,
@@ -296,6 +296,10 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       await identity.assertMounted(cluster);
       const folder = join(root, cluster);
       return lockCluster({ folder, cluster, purpose, clock, staleMs, kind, to });
+    },
+    lockHolder: (cluster) => {
+      const folder = clusterFolder(cluster);
+      return withFileTimeout(folder, () => livingHolder(folder, staleMs));
     },
     assertWritable: async () => {
       await identity.assertMounted();

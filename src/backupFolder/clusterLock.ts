@@ -99,6 +99,12 @@ export async function lockedSince(
   return ownerHasEnded(holder) ? undefined : holder.written;
 }
 
+/** Returns undefined if the cluster is not locked, or its holder is dead or unknown. */
+export async function livingHolder(folder: string, staleMs: number): Promise<Holder | undefined> {
+  const isLocked = (await lockedSince(folder, staleMs)) !== undefined;
+  return isLocked ? readHolder(lockPathsOf(folder)) : undefined;
+}
+
 async function readHeartbeatTime({ lock }: LockPaths): Promise<number | undefined> {
   try {
     return (await lstat(lock)).mtimeMs;
@@ -191,7 +197,12 @@ async function lockedError(paths: LockPaths, { cluster, kind = 'work' }: LockOpt
   const doing = { work: 'are in use', check: 'are being verified', copy: 'are being copied' }[kind];
   return backupFolderErrors.locked({
     message: `The backups of "${cluster}" ${doing} by ${holderText}.`,
-    cause: holder && { purpose: holder.purpose },
+    cause: holder && {
+      purpose: holder.purpose,
+      host: holder.host,
+      pid: holder.pid,
+      since: holder.since,
+    },
   });
 }
 

@@ -30,7 +30,12 @@ export function copyAndPruneAfter(cli: Cli, newBackups: readonly NewBackup[]): P
     timeText: utcTimeText,
   };
   const reportFailure = (error: unknown) => {
-    const { message, next } = toErrorInfo(error);
+    const { code, message, next } = toErrorInfo(error);
+    // A command that has waited for this backup takes the lock at once.
+    if (code === 'vault.locked') {
+      out.note(`${message} Older backups are deleted after the next backup.`);
+      return;
+    }
     out.alert(`The backup was made, but pruning did not finish: ${message} ${next}`);
     cli.outcome.exit ||= EXIT.incomplete;
   };

@@ -33,6 +33,16 @@ export interface KeyRequest {
 /** Resolves to undefined if there are no more keys. A key stays in memory, and only while the operation runs. */
 export type AskKey = (request: KeyRequest) => Promise<string | undefined>;
 
+/** The process that has a cluster's lock. */
+export interface LockHolder {
+  /** Such as `backup` or `restore`. */
+  purpose: string;
+  host: string;
+  pid: number;
+  /** ISO 8601. */
+  since: string;
+}
+
 /** The cancellation, progress, log and clock that every long step gets. */
 export interface RunContext {
   signal: AbortSignal;
@@ -43,4 +53,6 @@ export interface RunContext {
   askKey?: AskKey;
   /** How many different keys a script has given for `askKey`. Absent if a person answers. */
   givenKeyCount?: number;
+  /** Makes a backup or a restore wait for a running backup instead of failing. It is called again while that lasts. */
+  onWait?: (holder: LockHolder) => void;
 }

@@ -1,7 +1,7 @@
 import { backupsNeededBy, isUnfinished } from '../model/recordedRestore';
 import type { UnfinishedRestore } from '../model/restoreRecord';
 import type { Adapter, RunContext, BackupFolderLock, ClusterDependencies } from '../ports';
-import { lockAfterScheduled } from './afterScheduled';
+import { lockAfterBackup } from './runningBackup';
 import { lockIfPossible, runWithLock } from './optionalWrite';
 import { keepNeededBackups, pinNeededBackups } from './replace/neededBackups';
 import { listMarked, resumeRestores } from './replace/resumeRestores';
@@ -123,7 +123,7 @@ export async function resumeInterrupted(
 }
 
 /**
- * Runs work under the cluster's lock. A restore waits for a scheduled backup. If an adapter is given, an interrupted run
+ * Runs work under the cluster's lock. A restore waits as `lockAfterBackup` does. If an adapter is given, an interrupted run
  * is finished first.
  */
 export async function withClusterLock<T>(
@@ -134,7 +134,7 @@ export async function withClusterLock<T>(
 ): Promise<T> {
   const { backupFolder, name, adapter } = cluster;
   const take = () => lockIfPossible(backupFolder, name, purpose, context.log);
-  const lock = await (purpose === 'restore' ? lockAfterScheduled(take, context) : take());
+  const lock = await (purpose === 'restore' ? lockAfterBackup(take, context) : take());
   return runWithLock(lock, context, async (c) => {
     if (adapter === undefined) await noteKilledRestores(cluster, c);
     else await finishInterrupted({ ...cluster, adapter }, c);

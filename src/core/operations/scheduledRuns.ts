@@ -16,7 +16,7 @@ import { destructiveLines } from '../model/restoreChoices';
 import { nextToVerify, type VerifySchedule } from '../schedule/verificationDue';
 import { wasBackedUp } from '../schedule/backupDue';
 import { flawsText } from '../backups/halfRestored';
-import { SCHEDULED_BACKUP } from './afterScheduled';
+import { SCHEDULED_BACKUP } from './runningBackup';
 import { backUpLocked } from './backup/backup';
 import { backupBlockerError, planBackup } from './backup/planBackup';
 import { toBackupRequest } from './backup/backupRequest';

@@ -1,3 +1,4 @@
+import type { LockHolder } from '../model/run';
 import type { Readable } from 'node:stream';
 import type { ErrorInfo } from '../errors';
 import type { BackupFile, HostedBackup, Manifest } from '../model/model';
@@ -191,6 +192,8 @@ export interface BackupFolder {
     kind?: 'work' | 'check' | 'copy',
     to?: string,
   ): Promise<BackupFolderLock>;
+  /** Returns the living process that has the lock for `work`. Writes nothing. */
+  lockHolder?(cluster: string): Promise<LockHolder | undefined>;
   /**
    * Writes nothing.
    * @throws if the backup folder can't be written now: `vault.diskFull`, `vault.notWritable` …

@@ -61,8 +61,9 @@ export const backupFolderErrors = errorTable('vault', {
   /** The file already exists. Nothing was overwritten. */
   exists: { category: 'refused', next: 'Nothing was overwritten. Try again.' },
   /**
-   * Another process is working on this cluster. The message says which, since when and for what. A dead owner is
-   * detected within 15 seconds, or at once on the same Linux machine.
+   * Another process is working on this cluster. The message says which, since when and for what. On the command line,
+   * a backup, restore or undo waits for a backup or a prune instead. A dead owner is detected within 15 seconds, or at
+   * once on the same Linux machine.
    */
   locked: {
     category: 'refused',

@@ -332,16 +332,10 @@ async function watchMetrics(agent: () => AgentProcess | undefined, signal: Abort
 
 let handmade = 0;
 
-/** Makes a manual backup, and retries while the agent has the lock. */
+/** Makes a manual backup, which waits while the agent has the lock. */
 async function backUpManually(at: CliWorkspace, env: Record<string, string>): Promise<void> {
   const label = `by-hand-${++handmade}`;
-  const deadline = Date.now() + TIMEOUT_MS;
-  for (;;) {
-    const { code, err } = await at.run(['create', 'prod', '--label', label], env);
-    if (code === 0) return;
-    assert.ok(err.includes('[vault.locked]') && Date.now() < deadline, err);
-    await delay(100);
-  }
+  await at.json(['create', 'prod', '--label', label], env);
 }
 
 /** Finds gaps between backups that a busy machine can't explain: more than four intervals. */

@@ -72,13 +72,10 @@ describe('The command line as a process', function () {
     });
   }
 
-  it('refuses a concurrent backup with exit code 3, and exits at once on a second signal', async () => {
+  it('exits at once on a second signal', async () => {
     proxy.inject({ kind: 'stall', after: 3000 }, { when: isSnapshot });
     const { child, result } = at.start(['create', 'prod']);
     await isWriting();
-    const second = await at.run(['create', 'prod']);
-    assert.equal(second.code, 3);
-    assert.match(second.err, /\[vault\.locked\]/);
     child.kill('SIGINT');
     child.kill('SIGTERM');
     assert.equal((await result).code, 130);

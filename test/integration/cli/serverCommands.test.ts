@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { dirname } from 'node:path/posix';
 import { type Laptop, startLaptop } from '../../programs/server/laptop';
 import { type RunningServer, startServer } from '../../programs/server/server';
 import { storedSecretsFile } from '../../../src/host/environment/userFolders';
@@ -106,5 +107,19 @@ describe('Secrets, times and downloads of commands on a server', () => {
     await run('export prod .');
     assert.match(await run('manage activities'), /export +prod .*@laptop/);
     assert.match(await run('cat prod kv/a >/dev/full', 1), /Next: The output is incomplete/);
+  });
+
+  it('waits for a backup of another machine, until it is cancelled or that machine is gone', async () => {
+    const [path = ''] = /^\/.*\.gpg$/m.exec(await run('backup prod')) ?? [];
+    const lock = `${dirname(path)}/.lock`;
+    const owner = { host: 'elsewhere', pid: 4711, space: 'another', token: 'another' };
+    const holder = JSON.stringify({ ...owner, purpose: 'backup', since: new Date().toISOString() });
+    const setHeartbeat = (time: string) => server.run(`touch -d '${time}' ${lock}`);
+    await server.run(`mkdir ${lock} && cat > ${lock}.json`, holder);
+    await setHeartbeat('1 hour');
+    const waiting = /Waiting for the backup of "prod" that elsewhere:4711/;
+    await run('backup prod', 130, [[waiting, () => '\x03']]);
+    const endHeartbeat = () => setHeartbeat('1 minute ago').then(() => '');
+    assert.match(await run('backup prod', 0, [[waiting, endHeartbeat]]), /Waiting[^]*Backed up/);
   });
 });

@@ -208,12 +208,16 @@ describe('The command line against the mock of DC/OS', function () {
     assert.match(added.out, /^\+.*sleep 1/m);
   });
 
-  it('refuses a second operation on a cluster while one is running', async () => {
+  it('lets a second backup wait while one is running', async () => {
     server.settings.backup = { looks: 100, milliseconds: 0 };
     const first = at.start(['create', 'prod', '--label', 'first-one']);
     await until('it to be looked at', () => count(POLL) > 0);
-    const { err } = await call(['create', 'prod', '--label', 'second-one'], 3);
-    assert.match(err, /\[(vault\.locked|cli\.backupBlocked)\]/);
+    const second = at.start(['create', 'prod', '--label', 'second-one']);
+    let said = '';
+    second.child.stderr?.on('data', (text: string) => (said += text));
+    await until('the second one to wait', () => said.includes('Waiting for the backup'));
+    second.child.kill('SIGINT');
+    assert.equal((await second.result).code, 130, said);
     server.settings.backup = { looks: 0, milliseconds: 0 };
     first.child.kill('SIGINT');
     const cancelled = await first.result;

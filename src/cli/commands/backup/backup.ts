@@ -31,6 +31,7 @@ import { copyAndPruneAfter, notePruneAfterBackup } from '../../pruneAfterBackup'
 import { backupDocument } from '../../lookup/backupOutput';
 import { actionCommand } from '../../terminal/programCall';
 import { withBackupAlerts } from '../../../flows/backup/backupAlerts';
+import { afterRunningBackup } from '../../afterRunningBackup';
 import { alertSender } from '../../alertSender';
 
 interface Options {
@@ -180,7 +181,6 @@ async function planAndRunBackup(
   onDocument: (document: object) => void,
 ): Promise<NewBackup | undefined> {
   const { label, on, answer, newBackupFolder, newCluster, newPassphrase, dryRun, yes } = options;
-  const { context } = cli;
   const { name } = config;
   const system = await requireSystem(cli, config);
   const mode = options.mode ?? impliedMode(system, config.policy?.mode);
@@ -202,6 +202,7 @@ async function planAndRunBackup(
     [...cli.typedSecrets.values()].includes(encryption.passphrase);
   if (!isTyped && !newPassphrase) await reportWeakPassphrase(cli, cluster);
   for (const note of await gpgNotes(cli, config)) cli.out.note(note);
+  const context = await afterRunningBackup(cli, config, options);
   const operations = await cli.operations();
   const dialog = backupDialog(cli, name, dryRun, onDocument);
   const planner: BackupPlanner = {

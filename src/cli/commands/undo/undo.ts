@@ -18,6 +18,7 @@ import {
   type ResolvedSource,
   resolveSource,
   resolveSourceDecryption,
+  SOURCE_HELP,
   sourceDocument,
   withDecryptionOptions,
 } from '../../lookup/source';
@@ -37,6 +38,7 @@ import { assertCanConfirm } from '../../terminal/prompt';
 import { confirmPlan } from '../confirmPlan';
 import { planForms } from '../../../sheets/printedPlan';
 import { endWithPlan, plannedDocument, printUndoResult, resultDocument } from './printUndo';
+import { afterRunningBackup } from '../../afterRunningBackup';
 import { BackupArgument } from '../../options/atOption';
 import { programCall, serverOption } from '../../terminal/programCall';
 
@@ -55,11 +57,11 @@ export function undoCommand(program: Command, withCli: WithCli): void {
     )
     // The second argument is required too, but a missing one gets its own message.
     .usage('[options] <before> <after>')
-    .addArgument(new BackupArgument('<before>', 'the backup or file from before the change'))
+    .addArgument(new BackupArgument('<before>', `from before the change: ${SOURCE_HELP}`))
     .addArgument(
       new BackupArgument(
         '[after]',
-        `the backup or file from after the change, or "${NOW}" for all changes since`,
+        `from after the change, written like <before>, or "${NOW}" for the live cluster`,
       ),
     )
     .option('--to <cluster>', 'cluster to change (default: the cluster of the backups)')
@@ -102,7 +104,6 @@ export async function runUndo(
   options: Options & GlobalOptions,
   goingBack?: GoingBack,
 ): Promise<void> {
-  const { context } = cli;
   const { dryRun, yes, safetyBackup } = options;
   if (!dryRun) assertCanConfirm(cli, yes, 'An undo');
   const [first, second] = await resolveSides(cli, texts);
@@ -117,6 +118,7 @@ export async function runUndo(
     to: second && (await backupOf(second)),
     cluster: await resolveClusterSecrets(cli, config),
   };
+  const context = await afterRunningBackup(cli, config, options);
   const operations = await cli.operations();
   const planWith = (paths: UndoOptions, decisions: Decisions) => {
     const choices = toUndoChoices(paths, decisions);

@@ -6,7 +6,7 @@ import type { RunContext, BackupRequest, ClusterDependencies } from '../../ports
 import { hostedBackupsOf } from '../backupStorage';
 import { awaitingSafetyBackup, recordNewBackup } from '../platformRecord';
 import { recordRun } from '../prune/runTimes';
-import { lockAfterScheduled } from '../afterScheduled';
+import { lockAfterBackup } from '../runningBackup';
 import { guardClusterChange } from './clusterCheck';
 import {
   assertPassphraseFollowsRule,
@@ -43,10 +43,10 @@ export async function backUp(
     writesFile
       ? backupFolder.lock(name, 'backup')
       : lockIfPossible(backupFolder, name, 'backup', context.log);
-  // A backup usually fails at once if the lock is taken. The one that confirms a new cluster waits instead, because the
-  // agent keeps taking the lock for its own failing attempts until then.
-  const lock =
-    options.newCluster === true ? await lockAfterScheduled(takeLock, context) : await takeLock();
+  // A backup that confirms a new cluster waits for any caller, because the agent keeps taking the lock for its own
+  // failing attempts until then.
+  const waits = context.onWait !== undefined || options.newCluster === true;
+  const lock = await (waits ? lockAfterBackup(takeLock, context) : takeLock());
   return runWithLock(lock, context, async (locked) => {
     if (writesFile) await cleanUpKilledBackup(deps, locked);
     await finishInterrupted(deps, locked);
