@@ -29,7 +29,7 @@ export function compareCommand(program: Command, withCli: WithCli): void {
       .description('compare an object of a swarm or DC/OS with its backup; for Consul, use "diff"')
       .addArgument(new BackupArgument('<source>', SOURCE_HELP))
       .argument('<id>', 'ID of the object, as shown in plans, e.g. service/web_api')
-      .requiredOption('--to <cluster>', 'cluster to compare with'),
+      .requiredOption('--to <cluster>', 'live cluster to compare with'),
   ).action(
     withCli<Options>(async (cli, [text = '', id = ''], options) => {
       const config = requireCluster(await cli.configuration(), options.to);

@@ -7,6 +7,7 @@ import { throwIfCancelled } from '../../../core/errors';
 import { defined } from '../../../core/util/defined';
 import { changesText } from '../../../sheets/backup';
 import { databaseTitle, tableChangeLines } from '../../../sheets/databaseChanges';
+import { capitalised } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
@@ -40,15 +41,17 @@ export function diffCommand(program: Command, withCli: WithCli): void {
   withDecryptionOptions(
     program
       .command('diff')
-      .description('show the differences between two backups, or between a backup and the cluster')
+      .description(
+        'show the differences between two backups, or between a backup and the live cluster',
+      )
       .addArgument(new BackupArgument('<before>', SOURCE_HELP))
       .addArgument(
         new BackupArgument(
           '[after]',
-          'second backup, or a cluster (default: the current contents of the cluster)',
+          'ID, ./FILE, or a name for the live cluster, not a backup, unless --at is given (default: the live cluster)',
         ),
       )
-      .option('--to <cluster>', 'cluster to compare with (default: the cluster of the backup)')
+      .option('--to <cluster>', 'live cluster to compare with (default: the cluster of the backup)')
       .option(
         '--only <path>',
         'compare only this object or folder, as shown by "ls"; repeatable',
@@ -117,7 +120,7 @@ export function diffCommand(program: Command, withCli: WithCli): void {
         );
       const kinds = Object.entries(counts).map(([kind, changes]) => changesText(changes, kind));
       throw cliErrors.different({
-        message: `${after.name} differs from ${before.source.name}: ${kinds.join('; ')}.`,
+        message: `${'cluster' in after.side ? capitalised(after.name) : after.name} differs from ${before.source.name}: ${kinds.join('; ')}.`,
       });
     }),
   );
@@ -214,5 +217,7 @@ async function liveSide(
     });
   }
   const cluster = await resolveClusterSecrets(cli, requireCluster(await cli.configuration(), name));
-  return { side: { cluster }, name: `"${name}"`, document: { cluster: name } };
+  const live = `the live cluster "${name}"`;
+  cli.out.note(`Comparing with ${live}.`);
+  return { side: { cluster }, name: live, document: { cluster: name } };
 }
