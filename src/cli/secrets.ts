@@ -157,6 +157,11 @@ export function rememberSecret(cli: Cli, need: SecretNeed, value: string): void 
   cli.typedSecrets.set(purposeOf(variableOf(need), need.binding), value);
 }
 
+/** Drops a typed secret that does not work, so that it is not stored. */
+export function forgetSecret(cli: Cli, need: SecretNeed): void {
+  cli.typedSecrets.delete(purposeOf(variableOf(need), need.binding));
+}
+
 /** Keeps a typed passphrase, so that `findTypedPassphrase` tries it for other clusters. */
 export function rememberPassphrase(cli: Cli, variable: string, passphrase: string): void {
   cli.typedSecrets.set(purposeOf(variable, ENCRYPTION_BINDING), passphrase);

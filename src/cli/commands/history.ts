@@ -6,6 +6,7 @@ import { hasCode } from '../../core/errors';
 import type { Table } from '../../core/model/sheet';
 import { bytesText } from '../../text/figures';
 import { listBackupsOf } from '../lookup/clusterBackups';
+import { backupsWithCopiesIfNeeded } from '../lookup/searchedCopies';
 import { withSimilarPath } from '../lookup/missingPath';
 import { EXIT } from '../cliErrors';
 import { requireCluster } from '../configuration';
@@ -41,21 +42,32 @@ export function historyCommand(program: Command, withCli: WithCli): void {
     withCli<Options>(async (cli, [name = '', path = ''], options) => {
       const config = requireCluster(await cli.configuration(), name);
       const { backupFolder, name: cluster, system, policy } = config;
-      const { backups } = await listBackupsOf(cli, config, { locations: 'never' });
+      const withCopies = await backupsWithCopiesIfNeeded(cli, config);
+      const backups =
+        withCopies ??
+        (await listBackupsOf(cli, config, { locations: 'never' })).backups
+          .filter(isStored)
+          .filter(isReadable);
       const encrypted = backups
-        .filter(isStored)
-        .find((one) => isReadable(one) && one.files[0].manifest.encryption.kind !== 'none');
-      const source = encrypted && backupSource({ backupFolder, backup: encrypted.files[0] });
+        .map(({ files: [file] }) => file)
+        .find(({ manifest }) => manifest.encryption.kind !== 'none');
+      const source = encrypted && backupSource({ backupFolder, backup: encrypted });
       const decryption = source ? await resolveIndexDecryption(cli, source, options) : {};
       const { patch: withPatches = false } = options;
       const operations = await cli.operations();
       const reportNotSearched = async () => {
-        const searched = { backupFolder, cluster, system, policy };
+        const searched = { backupFolder, cluster, system, policy, withCopies };
         const parts = await operations.listNotSearched(searched, cli.context);
         for (const part of parts) printNotSearched(cli, cluster, part);
         return parts;
       };
-      const index = { backupFolder, cluster, locations: locationsOf({ policy }), decryption };
+      const index = {
+        backupFolder,
+        cluster,
+        locations: locationsOf({ policy }),
+        decryption,
+        withCopies,
+      };
       const { versions, unread, otherPaths } = await operations
         .contentsHistory({ ...index, path, texts: withPatches }, cli.context)
         .catch(async (error: unknown) => {

@@ -53,6 +53,15 @@ export class StoredIndex {
     return index;
   }
 
+  /** Returns an empty index that is never saved. @param backups newest first; some may exist only as copies */
+  static inMemory(
+    deps: IndexDependencies,
+    backups: readonly StoredBackup[],
+    log: Log,
+  ): StoredIndex {
+    return new StoredIndex(deps, backups.toReversed(), log);
+  }
+
   /** Whether the index can be saved with the given secrets. */
   get isUnlocked(): boolean {
     return this.#secret !== undefined;

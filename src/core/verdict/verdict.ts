@@ -14,7 +14,7 @@ import { CHECK_RUNNER, MIN_RUN_MS } from '../schedule/scheduleRunner';
 import { replaceAdvice } from '../backups/replaceAdvice';
 import { copyReasons } from './copyReasons';
 import { keysChangedReason, unopenedReason } from './keyReasons';
-import { ADD_SERVER, madeElsewhereReason } from './madeElsewhere';
+import { ADD_SERVER, awaitedRestoreAdvice, madeElsewhereReason } from './madeElsewhere';
 import { notRunningReason } from './notRunning';
 import { otherClusterReason } from './otherClusterReason';
 import {
@@ -363,8 +363,7 @@ function onlyCopyReason(
   }
   // A backup of the empty cluster would become the newest.
   if (awaitsRestore) {
-    const restore = commandPart({ type: 'restore', id: backup.id });
-    const step = advise`Restore the cluster with ${restore}. If it already has its data, run ${commandPart('backUp', name)}.`;
+    const step = awaitedRestoreAdvice(name, backup.id);
     return {
       code: 'onlyCopy',
       label: 'not restored yet',

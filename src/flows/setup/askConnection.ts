@@ -60,9 +60,7 @@ export async function askConnection(
   for (const question of system.setup ?? []) {
     await ask(question);
     if (question !== address || !('reaches' in question && question.reaches)) continue;
-    draft.reached = await wizard.step('probe', (dialog) =>
-      probeAddress(dialog, caller.machine, draft),
-    );
+    draft.reached = await wizard.step('probe', (dialog) => probeAddress(dialog, caller, draft));
     wizard.note = draft.reached.text;
   }
   return draft;
@@ -101,8 +99,11 @@ async function askChoice(
   question: ChoiceQuestion,
   previous: string | undefined,
 ) {
-  const isLast = ({ anonymous = false }) => anonymous && reached?.allowsAnonymous !== true;
-  const choices = question.options.toSorted((a, b) => Number(isLast(a)) - Number(isLast(b)));
+  const rankOf = ({ label, anonymous }: ChoiceQuestion['options'][number]) => {
+    if (label === reached?.workingLogin) return -1;
+    return anonymous && reached?.allowsAnonymous !== true ? 1 : 0;
+  };
+  const choices = question.options.toSorted((a, b) => rankOf(a) - rankOf(b));
   const likely = choices.find(({ label }) => label === previous) ?? choices[0];
   const [followUp] = likely?.ask ?? [];
   if (likely && followUp?.kind === 'secret') {

@@ -1,3 +1,4 @@
+import type { SecretLookup } from '../../core/config/secrets';
 import {
   type ErrorInfo,
   hasCode,
@@ -6,8 +7,8 @@ import {
   toErrorInfo,
   unlessCancelled,
 } from '../../core/errors';
-import type { Connection } from '../../servers/workers/caller';
 import { GoBack } from '../dialog';
+import type { Fields, SetupCaller } from './caller';
 import { type Draft, resolveDraft } from './draft';
 import type { StepDialog } from './wizard';
 
@@ -18,7 +19,11 @@ export interface ProbeResult {
   name?: string | undefined;
   /** The cluster allows a backup without credentials. */
   allowsAnonymous?: boolean;
+  /** The label of the choice whose variable is set for this address, and allows a backup. */
+  workingLogin?: string | undefined;
 }
+
+type Prober = Pick<SetupCaller, 'machine' | 'secrets'>;
 
 const PROBE_TIMEOUT_MS = 10_000;
 const NO_RESPONSE = {
@@ -44,14 +49,14 @@ export function setupFailure(thrown: unknown): ErrorInfo {
 /** Contacts a cluster with only its address, and asks what to do if nothing responds. */
 export async function probeAddress(
   dialog: StepDialog,
-  machine: Connection,
+  caller: Prober,
   draft: Draft,
 ): Promise<ProbeResult> {
   for (;;) {
     const timeout = AbortSignal.timeout(PROBE_TIMEOUT_MS);
     try {
       return await dialog.wait('Connecting…', (signal) =>
-        probe(machine, draft, AbortSignal.any([signal, timeout])),
+        probe(caller, draft, AbortSignal.any([signal, timeout])),
       );
     } catch (error) {
       if (error instanceof GoBack || (isCancellation(error) && !timeout.aborted)) throw error;
@@ -68,19 +73,41 @@ export async function probeAddress(
   }
 }
 
-async function probe(machine: Connection, draft: Draft, signal: AbortSignal): Promise<ProbeResult> {
+async function probe(caller: Prober, draft: Draft, signal: AbortSignal): Promise<ProbeResult> {
   const cluster = await resolveDraft(draft);
-  const { version, site, health } = await machine.call('status', { cluster }, { signal });
+  const { version, site, health } = await caller.machine.call('status', { cluster }, { signal });
   const facts = [version, site?.name, health].filter((fact) => fact !== undefined);
-  const offersAnonymous = draft.system.setup?.some(
-    (question) => question.kind === 'choice' && question.options.some(({ anonymous }) => anonymous),
-  );
-  const allowsAnonymous =
-    offersAnonymous === true &&
-    health !== 'noLeader' &&
-    (await machine.call('status', { cluster, testAccess: true }, { signal }).then(
-      () => true,
-      unlessCancelled(() => false),
-    ));
-  return { text: `connected: ${facts.join(', ')}`, name: site?.name, allowsAnonymous };
+  const logins = health === 'noLeader' ? {} : await probeLogins(caller, draft, signal);
+  return { text: `connected: ${facts.join(', ')}`, name: site?.name, ...logins };
+}
+
+/**
+ * A connection that names no login uses the variables of the vendor's tool, if they are for its address. So its success
+ * does not show that the cluster needs no login. No variable is sent to another address.
+ */
+async function probeLogins(
+  { machine, secrets }: Prober,
+  draft: Draft,
+  signal: AbortSignal,
+): Promise<Pick<ProbeResult, 'allowsAnonymous' | 'workingLogin'>> {
+  const { setup = [], secretFields } = draft.system;
+  const choices = setup.flatMap((question) => (question.kind === 'choice' ? question.options : []));
+  const allowsBackup = async (fields: Fields, lookup?: SecretLookup) => {
+    const cluster = await resolveDraft(
+      { ...draft, fields: { ...draft.fields, ...fields } },
+      lookup,
+    );
+    await machine.call('status', { cluster, testAccess: true }, { signal });
+    return true;
+  };
+  const works = (...login: Parameters<typeof allowsBackup>) =>
+    allowsBackup(...login).catch(unlessCancelled(() => false));
+  if (!choices.some(({ anonymous }) => anonymous) || !(await works({}))) return {};
+  const variables = choices.filter(({ set = {} }) => secretFields.some((field) => field in set));
+  // Without a lookup, a named login has no value, and nothing takes its place.
+  const unset = variables[0]?.set;
+  if (unset === undefined || (await works(unset))) return { allowsAnonymous: true };
+  for (const { label, set = {} } of variables)
+    if (await works(set, secrets.stored)) return { workingLogin: label };
+  return {};
 }

@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
-import { advise, commandPart, terminalCommand } from '../../core/advice';
+import { advise, terminalCommand } from '../../core/advice';
 import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, isCancellation, rewordError } from '../../core/errors';
 import type { SystemDefinition } from '../../core/ports';
+import { awaitedRestoreAdvice } from '../../core/verdict/madeElsewhere';
 import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
 import { verdictSourcesOf } from '../../runtime/cluster/verdictSources';
 import type { SetupCaller } from './caller';
@@ -53,7 +54,7 @@ export async function protectCluster(
   if (awaitsRestore) {
     throw coreErrors.backupBlocked({
       message: `"${name}" was added from a location, and is not restored yet.`,
-      next: advise`Restore it. If it already has its data, run ${commandPart('backUp', name)} once.`,
+      next: awaitedRestoreAdvice(name),
     });
   }
   const isRecent = Date.now() - (newest?.created ?? 0) < RECENT_MS;

@@ -15,12 +15,17 @@ import { defined } from '../../core/util/defined';
 import { isHostedByDefault, restoresOnPlatform } from '../../core/backups/hostedPolicy';
 import { loadSystem } from '../../systems/catalog';
 import { backupsOfCluster } from '../cluster/clusterBackups';
-import { backupRefIn, openClusterIndex, readListing } from '../indexing/clusterIndex';
+import {
+  backupRefIn,
+  type IndexLocation,
+  openClusterIndex,
+  readListing,
+} from '../indexing/clusterIndex';
 import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
 import { datedBackup } from '../../core/backups/datedBackup';
 
-export interface SearchedCluster {
+export interface SearchedCluster extends Pick<IndexLocation, 'withCopies'> {
   backupFolder: string;
   /** The name of the cluster's subfolder of the backup folder. */
   cluster: string;
@@ -42,7 +47,13 @@ interface SearchParams extends HistoryQuery {
 export function createSearchOperations({ options }: Runtime) {
   /** Returns what is not in the backup folder, or can't be read there. A location may take seconds to respond. */
   async function listNotSearched(
-    { cluster: name, system, backupFolder, policy }: Omit<SearchedCluster, 'decryption'>,
+    {
+      cluster: name,
+      system,
+      backupFolder,
+      policy,
+      withCopies,
+    }: Omit<SearchedCluster, 'decryption'>,
     context: RunContext,
   ): Promise<NotSearched[]> {
     const definition = await loadSystem(system);
@@ -56,15 +67,17 @@ export function createSearchOperations({ options }: Runtime) {
     const isEmpty = list.backups.length + list.vanished.length + list.unknown.length === 0;
     if (isEmpty && !definition.capabilities.exports && restoresOnPlatform(definition, policy?.mode))
       return parts;
-    return [...parts, ...(isEmpty ? [{ reason: 'noBackups' } as const] : notSearchedIn(list))];
+    if (isEmpty) return [...parts, { reason: 'noBackups' }];
+    const skipped = notSearchedIn(list);
+    return [...parts, ...skipped.filter(({ reason }) => !withCopies || reason !== 'onlyCopies')];
   }
 
   async function openBackups(
-    { backupFolder, cluster, system, policy, decryption }: SearchedCluster,
+    { backupFolder, cluster, system, policy, decryption, withCopies }: SearchedCluster,
     context: RunContext,
   ) {
     const location = { backupFolder, cluster, locations: locationsOf({ policy }), decryption };
-    const index = await openClusterIndex(location, context);
+    const index = await openClusterIndex({ ...location, withCopies }, context);
     let readCount = 0;
     const start = (id: string) => {
       const phase = `Searching ${cluster}, backup ${++readCount} of up to ${index.backups.length}`;

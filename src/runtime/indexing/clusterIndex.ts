@@ -33,6 +33,8 @@ export interface IndexLocation {
   /** As in `BackupRef`. */
   locations?: readonly string[];
   decryption: DecryptionSecrets;
+  /** These are read instead of the backup folder's backups and its index. Newest first. */
+  withCopies?: readonly StoredBackup[] | undefined;
 }
 
 /** Returns a reference to a backup of the index's cluster. */
@@ -54,10 +56,13 @@ export async function openClusterIndex(
   location: IndexLocation,
   context: RunContext,
 ): Promise<ClusterIndex> {
-  const { cluster: name, decryption } = location;
+  const { cluster: name, decryption, withCopies } = location;
   const backupFolder = await openFolderOrCopies(location.backupFolder, context.log);
   const deps = { backupFolder, name, decryption, encryptor: await loadEncryptor() };
-  return new ClusterIndex(await StoredIndex.open(deps, context.log), location, context);
+  const index = withCopies
+    ? StoredIndex.inMemory(deps, withCopies, context.log)
+    : await StoredIndex.open(deps, context.log);
+  return new ClusterIndex(index, location, context);
 }
 
 /** The index of a cluster, and the means to add the backups that it lacks. */

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { readTakeover, writeTakeover } from '../../backupFolder/clusterRecords';
-import { advise, commandPart } from '../../core/advice';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
+import { awaitedRestoreAdvice } from '../../core/verdict/madeElsewhere';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 
 const folderOf = ({ backupFolder, connected }: ResolvedCluster) =>
@@ -18,7 +18,7 @@ export async function assertNoRestoreAwaited(cluster: ResolvedCluster): Promise<
   const { name } = cluster.connected;
   throw coreErrors.backupBlocked({
     message: `"${name}" was added from a location and is not restored yet, so its schedules wait.`,
-    next: advise`Restore it. If it already has its data, run ${commandPart('backUp', name)} once.`,
+    next: awaitedRestoreAdvice(name),
   });
 }
 

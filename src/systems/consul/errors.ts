@@ -4,7 +4,7 @@ import { errorTable } from '../../core/errors';
 export const START_NEW_SERVERS =
   'If all servers are lost, start empty ones with the same Consul version, datacenter, gossip key and TLS certificates, and restore a backup.';
 export const BOOTSTRAP_ACLS =
-  'On new servers, run "consul acl bootstrap", and use its SecretID as the token until the restore is done.';
+  'On new servers that are still empty, run "consul acl bootstrap", and use its SecretID as the token until the restore is done.';
 
 /**
  * HashiCorp Consul. `consul.restoreUnconfirmed` is the only error that leaves it unknown whether a restore changed
@@ -31,7 +31,7 @@ export const consulErrors = errorTable('consul', {
   tokenUnknown: {
     category: 'refused',
     fix: 'enterSecrets',
-    next: `Enter a token that is valid in this cluster. ${BOOTSTRAP_ACLS}`,
+    next: `Enter a token that is valid in this cluster: after a restore, one from the time of the backup. ${BOOTSTRAP_ACLS}`,
   },
   /** The cluster has no leader, so consistent backups and restores are not possible. */
   noLeader: {

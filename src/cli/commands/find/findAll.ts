@@ -19,6 +19,7 @@ import { counted, truncatedListText } from '../../../text/figures';
 import type { Cli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { invalidConfigError, requireCluster } from '../../configuration';
+import { backupsWithCopiesIfNeeded } from '../../lookup/searchedCopies';
 import { importWaitingFiles } from '../../lookup/clusterBackups';
 import { backupSource, type DecryptionOptions, resolveIndexDecryption } from '../../lookup/source';
 import { promptLine } from '../../terminal/prompt';
@@ -74,8 +75,9 @@ export async function findInAllBackups(
   for (const config of configs) {
     const { name, backupFolder, system, policy } = config;
     await importWaitingFiles(cli, backupFolder);
-    const { decryption, ...locked } = await findDecryption(cli, config, options);
-    clusters.push({ backupFolder, cluster: name, system, policy, decryption });
+    const withCopies = await backupsWithCopiesIfNeeded(cli, config);
+    const { decryption, ...locked } = await findDecryption(cli, config, withCopies, options);
+    clusters.push({ backupFolder, cluster: name, system, policy, decryption, withCopies });
     results.push({ ...emptyResult(name), ...locked });
   }
   for (const problem of only === undefined ? configuration.problems : []) {
@@ -161,12 +163,18 @@ function printLeftOut(
 /** Returns the matches that the newest backup lacks, each with the last backup in which it matched. */
 async function deletedObjects(
   cli: Cli,
-  { backupFolder, cluster, system, policy, decryption }: SearchedCluster,
+  { backupFolder, cluster, system, policy, decryption, withCopies }: SearchedCluster,
   found: readonly HistoryMatch[],
 ): Promise<DeletedObject[]> {
   const gone = found.filter(({ path, inNewest }) => inNewest === false && !isRawPath(path));
   // A value that no longer matches may only have changed.
-  const index = { backupFolder, cluster, locations: locationsOf({ policy }), decryption };
+  const index = {
+    backupFolder,
+    cluster,
+    locations: locationsOf({ policy }),
+    decryption,
+    withCopies,
+  };
   const listed = gone.some(({ by }) => by === 'value')
     ? await (
         await cli.operations()
@@ -206,12 +214,13 @@ async function readSearchText(cli: Cli, argument: string | undefined): Promise<s
 async function findDecryption(
   cli: Cli,
   { backupFolder, name }: ClusterConfig,
+  withCopies: SearchedCluster['withCopies'],
   options: FindOptions,
 ) {
   const listing = async () =>
     (await cli.services.openFolderOrCopies(backupFolder, cli.context.log)).list(name);
   // The search reports a backup folder that can't be read.
-  const backups = await listing().catch(() => []);
+  const backups = withCopies?.map(({ files: [file] }) => file) ?? (await listing().catch(() => []));
   const decryption: DecryptionSecrets = {};
   const lockErrors = new Map<string, ErrorInfo>();
   // A cluster may have changed from a passphrase to keys, or back.

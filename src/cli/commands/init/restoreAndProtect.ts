@@ -3,12 +3,13 @@ import { EXIT } from '../../cliErrors';
 import { isScheduled, noteSchedules } from '../../init/noteSchedules';
 import { offerAgent } from '../../init/offerAgent';
 import { offerToStoreSecrets } from '../../init/offerToStoreSecrets';
+import { renewLogin } from '../../init/renewLogin';
 import { finishOnServer } from '../../init/serverSchedules';
 import { askYesOrNo } from '../../terminal/questions';
 import { readExistingClusters } from './runInit';
 import { restoreWithQuestions } from '../restore/restore';
 import type { ClusterConfig } from '../../../core/config/parse';
-import { isCancellation, isClusterBackupError, rewordError } from '../../../core/errors';
+import { isCancellation, isClusterBackupError, messageOf, rewordError } from '../../../core/errors';
 import { protectCluster, whileAdded } from '../../../flows/setup/protectCluster';
 import { terminalCaller } from '../../init/terminalCaller';
 import { requireSystem } from '../../secrets';
@@ -28,6 +29,9 @@ export async function restoreAndProtect(
   const current = withCurrentConfiguration(cli);
   const waiting = new Set(added);
   const isOnServer = cli.terminal.laptop !== undefined;
+  // A server stores its secrets without a question, and a test stores none.
+  const readScheduled = async () =>
+    canAsk && !isOnServer && !isTest ? (await readRecovered()).filter(isScheduled) : [];
   let isSetUp = false;
   let isRestored = false;
   try {
@@ -38,16 +42,23 @@ export async function restoreAndProtect(
       await restoreWithQuestions(cli, backupArgument(one));
       waiting.delete(one);
     }
+    if (isTest) return;
     // A backup of a cluster that does not work would become the newest.
-    if (isTest || cli.outcome.exit !== EXIT.done) return;
-    for (const config of await readRecovered())
-      if (![...waiting].some(({ cluster }) => cluster === config.name)) await protect(cli, config);
-    const scheduled = (await readRecovered()).filter(isScheduled);
-    isRestored = waiting.size === 0;
-    if (!canAsk || isOnServer || scheduled.length === 0) return;
+    const restored = cli.outcome.exit === EXIT.done ? await readRecovered() : [];
+    let protectedCount = 0;
+    for (const config of restored) {
+      if ([...waiting].some(({ cluster }) => cluster === config.name)) continue;
+      if (!(await renewLogin(cli, config))) continue;
+      await protect(cli, config);
+      protectedCount++;
+    }
+    isRestored = protectedCount === added.length;
+    const scheduled = await readScheduled();
+    if (scheduled.length === 0) return;
     if (isRestored) isSetUp = await offerAgent(current, scheduled);
     else await offerToStoreSecrets(cli, scheduled);
   } catch (error) {
+    if (!isCancellation(error)) await keepSecretsAfterFailure(cli, await readScheduled());
     // A restore that has begun to write has its own next step.
     const isDeclined = isCancellation(error) && isClusterBackupError(error) && error.hasDefaultNext;
     if (!isDeclined) throw error;
@@ -62,6 +73,15 @@ export async function restoreAndProtect(
     else if (!isTest && !isSetUp)
       await noteSchedules(cli, recovered, waiting.size > 0 ? 'After the restore' : 'To start it');
   }
+}
+
+/** The failure that ends the setup is printed afterwards, so no other may take its place. */
+async function keepSecretsAfterFailure(cli: Cli, scheduled: readonly ClusterConfig[]) {
+  if (scheduled.length === 0) return;
+  cli.out.note('The setup ends with an error, which follows.');
+  await offerToStoreSecrets(cli, scheduled).catch((error: unknown) =>
+    cli.out.warn(`The secrets were not stored. ${messageOf(error)}`),
+  );
 }
 
 async function protect(cli: Cli, config: ClusterConfig): Promise<void> {

@@ -65,7 +65,7 @@ describe('A backup that is only intact as a copy', () => {
     const verdict = verdictOf(list, { name: 'prod', key: '' }, new Date('2026-11-21T11:00:00Z'));
     const [reason = assert.fail()] = verdict.reasons;
     const [step] = stepsFor(cluster(), reason.fixes);
-    assert.match(reason.next, /^Restore the cluster with "cluster-backup restore \w{26}"/);
+    assert.match(reason.next, /If it has lost its data, run "cluster-backup restore \w{26}"/);
     assert.deepEqual(step?.args, ['restore', 'prod']);
     assert.equal(remedyFor(reason)?.command, commands.restoreBackup);
   });
