@@ -24,7 +24,7 @@ export interface SortedEntry {
 /** A field that is in no list stays off. */
 const HARMLESS_FIELDS = [
   ...['timeouts', 'staleLimit', 'encryptedBy', 'dataDir', 'walDir'],
-  ...['excludeVolumes', 'folders', 'pause', 'neverPause', 'projectSecrets'],
+  ...['excludeVolumes', 'excludeInVolumes', 'folders', 'pause', 'neverPause', 'projectSecrets'],
   // They run only our own scripts, because another image stays off.
   ...['relay', 'secretValues'],
   ...['namespaces', 'resources', 'clusterObjects', 'claims'],

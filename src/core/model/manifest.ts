@@ -65,13 +65,13 @@ const encryptionSchema = z.object({
 });
 
 /** The newest version of a manifest that can be read. */
-export const NEWEST_MANIFEST_VERSION = 11;
+export const NEWEST_MANIFEST_VERSION = 13;
 /** The version of a safety backup that has only the files that a restore has replaced. */
 export const SOME_FILES_VERSION = 11;
 
 export const manifestSchema = z.object({
   /** Each new version of a format has one. See `SnapshotReport.manifestVersion`. */
-  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, NEWEST_MANIFEST_VERSION]),
+  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, NEWEST_MANIFEST_VERSION]),
   /** ULID. */
   id: backupId,
   /** The IDs of the files that this one replaced when the backup was re-encrypted or renamed. */

@@ -34,7 +34,8 @@ export async function pickFolders(
   const withPattern = (text: string) => ({ wanted, unwanted, pattern: text.trim() });
   const pattern = await ui.input({
     title,
-    prompt: 'Enter a path or a pattern to exclude, as in .gitignore, or nothing.',
+    prompt:
+      'Enter a path or a pattern to exclude, as in .gitignore, or nothing. A pattern such as *.log also applies inside volumes.',
     placeHolder: '*.log',
     validateInput: (text) => problemOf(withPattern(text)),
   });

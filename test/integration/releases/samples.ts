@@ -4,7 +4,7 @@
  */
 
 /** Raise it with each release that has a new format version. */
-export const NEWEST_RELEASED_VERSION = 11;
+export const NEWEST_RELEASED_VERSION = 13;
 
 export const SAMPLE_SECRETS = {
   COMPAT_PASS: 'a passphrase of 2026',
@@ -60,6 +60,13 @@ const postgres = (version: number): SampleCluster => ({
   version,
   objects: 9,
   values: { 'dump/shop-db-1/postgres': /^COPY public\.orders .*\n(?:\d.*\n){300}\\\.$/m },
+});
+/** Its volume also had `app.log`. */
+const withoutLogs = (version: number): SampleCluster => ({
+  backups: 1,
+  version,
+  objects: 2,
+  values: { 'volume/node1/data/rows': /^saved\n$/ },
 });
 const otherTypes: Record<string, SampleCluster> = {
   apps: {
@@ -193,5 +200,10 @@ export const SAMPLES: readonly Sample[] = [
         values: { 'volume/node1/data/rows': /^newer\n$/ },
       },
     },
+  },
+  {
+    name: '1.0.0-formats-12-and-13',
+    activities: 0,
+    clusters: { shop: withoutLogs(12), large: withoutLogs(13) },
   },
 ];

@@ -82,12 +82,15 @@ export class Clearing {
   private async leaveFolders(next: string): Promise<void> {
     for (let last; (last = this.doomed.at(-1)) && !isAtOrBelow(next, last.live.name);) {
       this.doomed.pop();
+      this.looksSame = false;
       await this.delete(last.live);
     }
   }
 
   private async clear({ name, live, saved }: Pair): Promise<void> {
-    this.looksSame &&= this.isListedAlike({ name, live, saved });
+    // A newer folder is no difference if it stays for something in it.
+    if (saved !== undefined || live?.type !== 'directory')
+      this.looksSame &&= this.isListedAlike({ name, live, saved });
     if (this.looksSame && saved?.type === 'symlink')
       await this.onStep({ action: 'compareLink', name, saved });
     // restic always creates the other hard links of a file again.

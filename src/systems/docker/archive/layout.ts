@@ -40,6 +40,7 @@ import { PIECE_BYTES } from '../../../archives/tar/gzipPiece';
  * and 6 are 2 and 4 with dumps that stand for the files of databases. Their images come first, because a load needs one.
  * Versions 8 and 9 are 5 and 6 with the files and logs of databases. Their `order` also places the dumps and logs.
  * Version 11 is 2 with only some files of each volume and folder. Version 10 is the format of saved tables.
+ * Versions 12 and 13 are 8 and 9 with volumes that lack excluded paths, which earlier versions would delete in a restore.
  */
 
 /** The version of a backup in one file. All earlier ones are read. */
@@ -51,7 +52,9 @@ const DATABASES_VERSION = 5;
 const INCREMENTAL_DATABASES_VERSION = 6;
 const ORDERED_VERSION = 8;
 const INCREMENTAL_ORDERED_VERSION = 9;
-export const NEWEST_VERSION = SOME_FILES_VERSION;
+const EXCLUDING_VERSION = 12;
+const INCREMENTAL_EXCLUDING_VERSION = 13;
+export const NEWEST_VERSION = INCREMENTAL_EXCLUDING_VERSION;
 
 /** Returns the oldest version that no reader of it would misread. */
 export function versionFor(has: {
@@ -59,8 +62,11 @@ export function versionFor(has: {
   largeImages: boolean;
   orderedDumps: boolean;
   onlySomeFiles: boolean;
+  excludedInVolumes: boolean;
 }) {
   if (has.onlySomeFiles) return SOME_FILES_VERSION;
+  if (has.excludedInVolumes)
+    return has.repositories ? INCREMENTAL_EXCLUDING_VERSION : EXCLUDING_VERSION;
   if (has.orderedDumps) return has.repositories ? INCREMENTAL_ORDERED_VERSION : ORDERED_VERSION;
   if (!has.repositories) return FORMAT_VERSION;
   return has.largeImages ? SHARED_IMAGES_VERSION : INCREMENTAL_VERSION;
@@ -68,6 +74,7 @@ export function versionFor(has: {
 
 /** Returns the version that an incremental backup has as one file. */
 export function versionInOneFile({ version }: Pick<SwarmManifest, 'version'>) {
+  if (version === INCREMENTAL_EXCLUDING_VERSION) return EXCLUDING_VERSION;
   if (version === INCREMENTAL_ORDERED_VERSION) return ORDERED_VERSION;
   return version === INCREMENTAL_DATABASES_VERSION ? DATABASES_VERSION : FORMAT_VERSION;
 }
@@ -82,6 +89,7 @@ export function sharesImages({ version }: Pick<SwarmManifest, 'version'>): boole
     SHARED_IMAGES_VERSION,
     INCREMENTAL_DATABASES_VERSION,
     INCREMENTAL_ORDERED_VERSION,
+    INCREMENTAL_EXCLUDING_VERSION,
   ].includes(version);
 }
 
@@ -297,6 +305,8 @@ export const swarmManifestSchema = z.object({
     ORDERED_VERSION,
     INCREMENTAL_ORDERED_VERSION,
     SOME_FILES_VERSION,
+    EXCLUDING_VERSION,
+    INCREMENTAL_EXCLUDING_VERSION,
   ]),
   /** Exported from an incremental backup: its tars have the engine's entries, but not its exact bytes. */
   rebuilt: z.boolean().optional(),
@@ -348,6 +358,8 @@ export const swarmManifestSchema = z.object({
       folder: text,
       stack: text.optional(),
       sharedWith,
+      /** The patterns for `leftOutTest`. A restore neither writes nor deletes these paths. */
+      excluded: z.array(z.string()).optional(),
       /** Services that mount it. */
       services: z.array(text),
       /** Services that earlier releases scaled to zero while the volume was read. */
@@ -436,6 +448,14 @@ export function sharesOf({ volumes, folders = [] }: Pick<SwarmManifest, 'volumes
   return [...among('volume', volumes), ...among('folder', folders)];
 }
 
+/** Returns the patterns for what a volume's content lacks on purpose, if it has any. @param folder in the archive */
+export function excludedIn(
+  { volumes }: Pick<SwarmManifest, 'volumes'>,
+  folder: string | undefined,
+) {
+  return volumes.find((volume) => volume.folder === folder)?.excluded;
+}
+
 export function databaseDumpsOf({ dumps = [] }: Pick<SwarmManifest, 'dumps'>): DatabaseDump[] {
   return dumps.filter((one): one is DatabaseDump => one.database !== undefined);
 }
@@ -475,7 +495,9 @@ export function contentFolders(manifest: SwarmManifest): string[] {
     (a, b) => rankOf(a) - rankOf(b),
   );
   const folders = [
-    ...([DATABASES_VERSION, ORDERED_VERSION].includes(manifest.version) ? images : []),
+    ...([DATABASES_VERSION, ORDERED_VERSION, EXCLUDING_VERSION].includes(manifest.version)
+      ? images
+      : []),
     ...(isIncremental(manifest) ? [] : data),
     ...(manifest.version < SHARED_IMAGES_VERSION ? images : []),
   ].map(({ folder }) => folder);

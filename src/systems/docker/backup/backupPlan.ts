@@ -57,6 +57,8 @@ import { findNodes, isRecentDocker } from '../inventory/foundNodes';
 import type { FoundNodes } from '../../../core/model/inventory';
 import { isOnThisMachine } from '../data/folders/machine';
 import { withSharesOnce } from './shares';
+import { excludedOf } from '../data/volumePaths';
+import { excludeInVolumes } from './excludeInVolumes';
 
 /** Up to this total size, an incremental backup has its images in its file, which earlier versions can read. */
 const SMALL_IMAGES_BYTES = 10e6;
@@ -237,6 +239,20 @@ export async function planBackup(
     isIncremental = problem === undefined;
   }
   if (isIncremental) assertContentCount(dataCount, 'excludeVolumes');
+  const engineOf = engineLookupOf(from);
+  const search = {
+    connections,
+    request,
+    engineOf,
+    databases: servers.map(({ backup }) => backup.database),
+    image: isIncremental ? incremental?.image : undefined,
+  };
+  notes.push(...(await excludeInVolumes([...read], search, context)));
+  const excluded = new Map([...read].map((place) => [place.id, excludedOf(place)]));
+  const volumes = contents.manifest.volumes.map((volume) => ({
+    ...volume,
+    ...defined({ excluded: excluded.get(volume.id) }),
+  }));
   let size: number | undefined;
   if (raft === undefined && !isIncremental && scope?.files === undefined)
     void estimateBytes([...read], sizes, request).then((bytes) => (size = bytes));
@@ -252,6 +268,7 @@ export async function planBackup(
         largeImages,
         orderedDumps,
         onlySomeFiles: scope?.files !== undefined,
+        excludedInVolumes: [...read].some(excludedOf),
       }),
       ...defined({ nodeIds: nodeIdsOf(nodes.nodes) }),
       mode,
@@ -259,6 +276,7 @@ export async function planBackup(
       ...defined({ only: chosen.only, files: scope?.files, countedTables: request.countedTables }),
       definitions: countByKind(definitions),
       ...contents.manifest,
+      volumes,
       ...((orderedDumps || folders.folders.length > 0 || groups !== contents.groups) && { order }),
       ...serviceParts.manifest,
       ...(serviceUses.idle.length > 0 && { idleVolumes: serviceUses.idle }),
@@ -285,7 +303,7 @@ export async function planBackup(
       connections.connection.databases && !request.purpose
         ? (rules ?? (await readPauseRules(from)))
         : undefined,
-    engineOf: engineLookupOf(from),
+    engineOf,
     nodes,
     engines,
     recentEngines: new Map(
@@ -418,14 +436,16 @@ function countByKind(definitions: readonly Definition[]): SwarmManifest['definit
   return counts;
 }
 
-/** For the progress. Measuring a mounted folder takes too long, so it counts with its size in the last backup. */
+/** For the progress. A mounted folder, and a volume with excluded paths, count with their sizes in the last backup. */
 async function estimateBytes(
   places: readonly Definition[],
   measuring: Promise<ContentSizes>,
   { newestComplete }: Pick<BackupRequest, 'newestComplete'>,
 ): Promise<number | undefined> {
   const sizes = await measuring;
-  const isMeasured = (id: string) => sizes.has(id) && sizes.get(id)?.isPartial !== true;
+  const filtered = new Set(places.filter(excludedOf).map(({ id }) => id));
+  const isMeasured = (id: string) =>
+    sizes.has(id) && sizes.get(id)?.isPartial !== true && !filtered.has(id);
   const earlier = places.every(({ id }) => isMeasured(id))
     ? undefined
     : await newestComplete?.().catch(() => undefined);

@@ -26,6 +26,8 @@ import { mapConcurrently } from '../../../core/util/concurrent';
 import { PARALLEL_REQUESTS } from '../helperContainers/pathContainers';
 import { pathsIn } from '../archive/savedPaths';
 import { tarOfPaths } from './tarOfPaths';
+import { excludedOf } from '../data/volumePaths';
+import { leftOutTest } from '../../shared/excludedPaths';
 
 /** The maximum number of attempts to read a volume, even if each gets further than the last. */
 const MAX_ATTEMPTS = 20;
@@ -49,7 +51,7 @@ interface ContentCopy {
   /** Whether the content is buffered until the containers are resumed. */
   isBuffered: boolean;
   tar: JoinedTar;
-  /** For a mounted folder, and for the volume of a database that has a log or a copy. */
+  /** For a mounted folder, and for a volume with excluded paths or a database that has a log or a copy. */
   filter?: FolderFilter | undefined;
   /** Comes after `filter`. */
   sqlite?: SqliteFilter | undefined;
@@ -160,9 +162,7 @@ export class ContentCopier {
 
   #begin(volume: Definition, isPaused: () => boolean, buffer?: ContentSpool): ContentCopy {
     const copy = this.#open(volume.id, contentsText([volume]), contentFolderOf(volume), buffer);
-    const isDumped = dumpedPathTest(volume);
-    const folder = isPlannedFolder(volume) ? volume.source.folder : undefined;
-    const filter = (folder ?? isDumped) && new FolderFilter(folder, isDumped);
+    const filter = filterOf(volume);
     const pause = this.options.sqlite;
     const sqlite = pause && new SqliteFilter(volume, pause, isPaused());
     const lookAgain = async (look: LookAtFiles) =>
@@ -327,6 +327,18 @@ export class ContentCopier {
 function keepUntilEnd(running: Set<Promise<void>>, work: Promise<void>): void {
   running.add(work);
   void work.then(() => running.delete(work));
+}
+
+function filterOf(place: Definition): FolderFilter | undefined {
+  const folder = isPlannedFolder(place) ? place.source.folder : undefined;
+  const isDumped = dumpedPathTest(place);
+  const excluded = excludedOf(place);
+  if (!folder && !isDumped && !excluded) return undefined;
+  const isExcluded = leftOutTest(excluded);
+  return new FolderFilter(
+    folder,
+    (name, isFolder) => isDumped?.(name) === true || isExcluded(name, isFolder),
+  );
 }
 
 function mountOf(volume: Definition): HelperMount {

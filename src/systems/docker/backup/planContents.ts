@@ -147,6 +147,11 @@ function unusedExclusionsOf(
     patterns.filter((one) => !isUsed(one)).map((pattern) => ({ field, pattern }));
   return [
     ...unused('excludeVolumes', connection.excludeVolumes, matchesVolume),
+    ...unused(
+      'excludeInVolumes',
+      Object.keys(connection.excludeInVolumes ?? {}),
+      (one) => one === '*' || matchesVolume(one),
+    ),
     ...unused('folders.exclude', connection.folders?.exclude, (one) =>
       folderNames.patternsOf(one).some((pattern) => usedPatterns.includes(pattern)),
     ),

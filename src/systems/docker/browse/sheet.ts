@@ -60,6 +60,8 @@ export interface ArchiveContent extends Omit<ContentSummary, 'sha256'> {
   services: string[];
   /** Services that were scaled to zero while the volume was read. */
   stopped?: string[];
+  /** The patterns for the paths that a volume's content lacks. */
+  excluded?: string[];
   /** False if the archive is cut off or damaged within this content. */
   whole: boolean;
 }
@@ -106,8 +108,8 @@ function namedContents({ manifest, contents }: SwarmChecker): ArchiveContent[] {
   for (const { folder, id, service } of streamsOf(manifest ?? {})) {
     names.set(folder, { node: '', name: id, services: [service] });
   }
-  for (const { folder, id, node, name, driver, stack, services, stopped, sharedWith } of volumes) {
-    names.set(folder, defined({ id, node, name, driver, services, stack, stopped, sharedWith }));
+  for (const { folder, mountedBy: _, ...volume } of volumes) {
+    names.set(folder, defined(volume));
   }
   for (const { folder, id, node, name, stack, sharedWith } of folders) {
     names.set(folder, defined({ id, node, name: `/${name}`, stack, sharedWith }));
@@ -400,6 +402,14 @@ function volumeRow(content: ArchiveContent): Row {
       : node !== '' && `on ${node}`,
     namesLine('used by', content.services),
     namesLine('scaled to zero:', content.stopped),
+    namesLine(
+      'left out:',
+      content.excluded?.filter((pattern) => !pattern.startsWith('!')),
+    ),
+    namesLine(
+      'except for',
+      content.excluded?.flatMap((pattern) => /^!(.*)/.exec(pattern)?.[1] ?? []),
+    ),
     links > 0 && counted(links, 'link'),
     special > 0 && counted(special, 'special file'),
     !whole && 'incomplete: the archive ends here or is damaged',

@@ -5,6 +5,7 @@ import { filesOfTar } from '../../../archives/tar/filesOfTar';
 import { dataOf, imagesOf, type Definition, type SwarmManifest } from '../archive/layout';
 import { folderSchema } from '../objects/folders/folder';
 import { isLeftOutOf } from '../objects/folders/pathRules';
+import { leftOutTest } from '../../shared/excludedPaths';
 
 /** Says how the contents in repositories become the objects that they are in a backup in one file. */
 export function walkedDataOf(
@@ -20,6 +21,13 @@ export function walkedDataOf(
     const name = pathName(Buffer.from(stored.id));
     const definition = byId.get(stored.id);
     if (dumps.has(stored.id)) return { stored, name, form: 'stream' };
+    const excluded = manifest.volumes.find(({ id }) => id === stored.id)?.excluded;
+    if (excluded !== undefined) {
+      const isExcluded = leftOutTest(excluded);
+      const isLeftOut: WalkedContent['isLeftOut'] = ({ path, type }) =>
+        type === 'block' || isExcluded(path.slice(stored.path.length + 1), type === 'directory');
+      return { stored, name, form: 'folder', isLeftOut };
+    }
     if (definition?.kind !== 'folder') return { stored, name, form: 'folder' };
     const folder = folderSchema.parse(definition.value);
     const isLeftOut = isLeftOutOf(folder);

@@ -203,6 +203,9 @@ function coverageOf(
   return [
     ...savedFileRules(manifest),
     ...serverRules(serversWithContents(manifest, summary), manifest.countedTables),
+    ...volumes.flatMap(({ id, excluded: patterns }) =>
+      patterns ? { prefix: folderOf(id), depth: 0, patterns, isCovered: false } : [],
+    ),
     ...complete.map((folder) => files(folder, true)),
     ...lacking.map((folder) => files(folder, false)),
     ...lost.map((id) => ({ prefix: pathName(Buffer.from(id)), depth: 0, isCovered: false })),

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { Definition } from '../archive/layout';
+import { type Definition, excludedIn } from '../archive/layout';
 import { folderSchema, machinePathOf, parentSchema } from '../objects/folders/folder';
 import type { RestoreSource } from './model';
 import { bindDeviceOf } from '../data/folders/write/pathsInUse';
@@ -13,7 +13,7 @@ const withParentsSchema = z.object({ Parents: z.array(parentSchema) });
  */
 export function savedFolderOf(
   definition: Definition,
-  { definitions, contents }: Pick<RestoreSource, 'definitions' | 'contents'>,
+  { manifest, definitions, contents }: Pick<RestoreSource, 'manifest' | 'definitions' | 'contents'>,
 ): SavedFolder | undefined {
   if (definition.kind === 'folder') {
     const { data } = folderSchema.safeParse(definition.value);
@@ -26,5 +26,6 @@ export function savedFolderOf(
     .filter(({ node }) => node === definition.node)
     .flatMap(({ value }) => withParentsSchema.safeParse(value).data?.Parents ?? []);
   const rest = { Labels: {}, Exclude: [], Without: [] };
-  return { path, folder: { Name: path.slice(1), Type: 'folder', Parents, ...rest } };
+  const excluded = excludedIn(manifest, contents.get(definition.id)?.folder);
+  return { path, excluded, folder: { Name: path.slice(1), Type: 'folder', Parents, ...rest } };
 }

@@ -39,9 +39,11 @@ export class Preparation {
   readonly writers = new Map<string, { shared: SharedShell; needsNetwork: boolean }>();
   /** The places that were compared with their snapshots, by `storeKey`. */
   readonly compared = new Map<string, ComparedPlace>();
+  /** The patterns for what the restore keeps in the volumes that it refills, by `storeKey`. */
+  readonly keptPaths = new Map<string, readonly string[]>();
   /** By engine: the helper that measures the space for new volumes, if this machine can't see that disk. */
   readonly diskHelpers = new Map<string, SharedShell>();
-  /** The contents that replace folders through the engine, by their folders in the archive. */
+  /** The contents that replace folders, or volumes with paths to keep, through the engine, by their folders in the archive. */
   readonly listings = new Map<string, Listing>();
   /** By engine: why no helper can write sparse files, or undefined if one can. */
   readonly sparseProblems = new Map<string, Promise<string | undefined>>();

@@ -20,7 +20,7 @@ export const foldersField = z
       .max(1000)
       .optional()
       .describe(
-        'Paths and patterns that are not backed up, as in `.gitignore`: `/mnt/media`, `cache/`, `*.log`. They take precedence over `include`.',
+        'Paths and patterns that are not backed up, as in `.gitignore`: `/mnt/media`, `cache/`, `*.log`. They take precedence over `include`, and do not apply inside volumes.',
       ),
   })
   .optional()

@@ -20,6 +20,13 @@ export const dockerSchema = z.object({
       'Names of volumes that are not backed up; `*` stands for any text. Such a backup is complete, and lists what ' +
         'was left out. `--only volume/NAME` backs up such a volume anyway.',
     ),
+  excludeInVolumes: z
+    .record(z.string().min(1), z.array(z.string().min(1).max(4096)).max(1000))
+    .optional()
+    .describe(
+      'Paths that are not backed up, by volume as in `excludeVolumes`, and as in `.gitignore`: ' +
+        '`{"*": ["*.log"], "shop_data": ["/cache"]}`. A restore keeps them. They do not apply to the files of databases.',
+    ),
   folders: foldersField,
   incremental: incrementalField,
   projectSecrets: z

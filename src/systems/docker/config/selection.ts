@@ -1,5 +1,5 @@
 import type { SelectionRule } from '../../../core/model/inventory';
-import { listAt, textAt, valueAt } from '../../shared/jsonValues';
+import { listAt, objectAt, textAt, valueAt } from '../../shared/jsonValues';
 
 /** See `Capabilities.selection`. */
 export function selectionRulesOf(connection: unknown): SelectionRule[] {
@@ -8,8 +8,14 @@ export function selectionRulesOf(connection: unknown): SelectionRule[] {
     patterns: listAt(connection, ...path).filter((one) => typeof one === 'string'),
   });
   const secrets = valueAt(connection, 'projectSecrets') === false ? ['*'] : [];
+  const withPaths = Object.keys(objectAt(connection, 'excludeInVolumes'));
   const exclusions = [
     exclusion('excludeVolumes'),
+    { field: 'excludeInVolumes', patterns: withPaths, isNeutral: true },
+    ...withPaths.map((volumes) => ({
+      ...exclusion('excludeInVolumes', volumes),
+      field: `excludeInVolumes/${volumes}`,
+    })),
     exclusion('folders', 'exclude'),
     { field: 'projectSecrets', patterns: secrets },
   ];

@@ -11,6 +11,7 @@ export class TarChecksum {
   constructor(place: Definition) {
     this.entries = new EntriesChecksum({
       type: isSingleFile(place) ? 'file' : 'folder',
+      keepsPaths: true,
       nested: [],
       // A rootless engine skips devices.
       isKept: (_name, { type }) => type === 'character' || type === 'block',

@@ -1,7 +1,7 @@
 import { coreErrors, messageOf, throwIfCancelled } from '../../../core/errors';
 import type { RehearsePlaces, RunContext } from '../../../core/ports';
 import { bytesText, listText, truncatedListText } from '../../../text/figures';
-import type { Definition } from '../archive/layout';
+import { type Definition, excludedIn } from '../archive/layout';
 import type { ContentSink } from '../archive/walkArchive';
 import type { RestoreSource, SourceContent } from '../changes/model';
 import { buildRestoreSource } from '../changes/source';
@@ -22,6 +22,7 @@ import { roughGrowthOf } from '../restore/space/placeSpace';
 import { leftOutAttributes } from '../restore/volumes/lostAttributes';
 import { enginesOf } from './databaseSite';
 import { TarChecksum } from './tarChecksum';
+import { volumePlace } from '../data/incremental/restore/resticPlace';
 
 /** The real programs use the same disk, so this stays free. On a fuller disk, half of the free space does. */
 const RESERVE_BYTES = 2e9;
@@ -158,9 +159,10 @@ class PlaceRehearsal {
   private async write(trial: Trial): Promise<ContentSink | undefined> {
     const onNode = await this.restic.find(trial.on, trial.content.folder);
     if (onNode === undefined) return this.openWriter(trial);
+    const excluded = excludedIn(this.source.manifest, trial.content.folder);
     // restic reads each written file again, and compares it with the snapshot.
     await onNode
-      .unpack({ store: { volume: trial.volume } })
+      .unpack(volumePlace(trial.volume, excluded))
       .catch((error: unknown) => this.fail(trial, error));
     await this.finish(trial);
     return undefined;

@@ -4,7 +4,7 @@ import type { PlannedChange } from '../../../core/model/plan';
 import type { RunContext } from '../../../core/ports';
 import { isActiveChange } from '../../../core/model/restoreChoices';
 import { mapConcurrently } from '../../../core/util/concurrent';
-import { sharesOf, streamsOf } from '../archive/layout';
+import { excludedIn, sharesOf, streamsOf } from '../archive/layout';
 import { PARALLEL_REQUESTS } from '../helperContainers/pathContainers';
 import type { RunHelpers } from '../helperContainers/runHelpers';
 import type { DockerConnections } from '../cluster/connections';
@@ -12,7 +12,7 @@ import { listContents } from '../data/incremental/restore/listContents';
 import { NodeRestic } from '../data/incremental/restore/nodeRestic';
 import { folderPlace, type ResticPlace } from '../data/incremental/restore/resticPlace';
 import { savedFolderOf } from '../changes/savedFolder';
-import type { ListedEntry } from '../cluster/preparation';
+import { type ListedEntry, storeKey } from '../cluster/preparation';
 import { readTarget, type LiveTarget } from '../changes/target';
 import { targetNodeFor } from '../changes/targetNode';
 import type { NodeEngine } from '../cluster/engines';
@@ -34,6 +34,7 @@ export async function prepareData(
   context: RunContext,
 ): Promise<void> {
   const changes = request.changes.filter(isActiveChange);
+  await noteKeptPaths(swarm, { ...request, changes }, context);
   // On a new machine nothing can be lost, and reading twice would make the outage longer.
   if (changes.every(onlyAdds)) return;
   if (request.content.incremental === undefined && !changes.some(isPlace)) return;
@@ -43,6 +44,29 @@ export async function prepareData(
   } catch (error) {
     if (!hasCode(error, /^(restic|snapshot)\./)) throw error;
     throw rewordError(error, ({ message }) => ({ message: `${message} Nothing was changed.` }));
+  }
+}
+
+/** The safety backup need not have what stays. Of a volume that is not noted, it has all files. */
+async function noteKeptPaths(swarm: DockerConnections, request: Request, context: RunContext) {
+  const { keptPaths } = swarm.preparation;
+  const { choices, changes } = request;
+  keptPaths.clear();
+  const volumes = changes.filter(keepsVolume).flatMap(({ id, name, target = name }) => {
+    const { manifest, contents } = request.source;
+    const excluded = excludedIn(manifest, contents.get(id)?.folder);
+    return excluded ? { id, volume: target, excluded } : [];
+  });
+  if (volumes.length === 0) return;
+  const { target, engines } = await readTarget(
+    await swarm.reach(context.signal, context.log),
+    context,
+  );
+  const source = withShareNodes({ source: request.source, target, choices });
+  for (const { id, volume, excluded } of volumes) {
+    const { node = '' } = source.definitions.find((saved) => saved.id === id) ?? {};
+    const on = engines.get(targetNodeFor(node, { source, target, choices })?.name ?? '');
+    if (on !== undefined) keptPaths.set(storeKey(on.engine, { volume }), excluded);
   }
 }
 
@@ -130,8 +154,10 @@ async function readNeeded(
     const work = async () => {
       if (on && (await restic.prepare(on, folder, volumes, () => replacedFolder(change)))) return;
       if (on && destructive === true) uploadsTo.add(on);
-      if (destructive === true && savedFolderOf(definition, source)?.folder.Type === 'folder')
-        listings.set(folder, new Map());
+      const keepsPaths =
+        savedFolderOf(definition, source)?.folder.Type === 'folder' ||
+        excludedIn(source.manifest, folder) !== undefined;
+      if (destructive === true && keepsPaths) listings.set(folder, new Map());
       if (stored || listings.has(folder)) asTar.add(folder);
     };
     // A node's first content tries the route for the others, and its helper serves one at a time.

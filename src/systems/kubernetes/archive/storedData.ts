@@ -8,7 +8,7 @@ import { serverPodSchema } from '../objects/containers';
 import { nameSchema } from '../objects/object';
 import { filesOfTar } from '../../../archives/tar/filesOfTar';
 import { claimUserSchema } from '../objects/pods';
-import { leftOutTest } from './leftOut';
+import { leftOutTest } from '../../shared/excludedPaths';
 
 const volumeSchema = z.object({
   namespace: nameSchema,

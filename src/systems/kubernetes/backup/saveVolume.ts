@@ -7,7 +7,7 @@ import { lookThroughShell } from '../../../databases/files/rewrittenFiles';
 import type { ServerBackup } from '../../../databases/backup/serverBackup';
 import { textAt } from '../../shared/jsonValues';
 import type { Gap } from '../archive/layout';
-import { resticPatternsOf } from '../archive/leftOut';
+import { resticPatternsOf } from '../../shared/excludedPaths';
 import type { StoredVolume } from '../archive/storedData';
 import { assertMountable, excludedPathsOf } from '../data/chosenClaims';
 import type { DataRun } from '../data/dataRun';

@@ -41,6 +41,17 @@ describe('A choice of folders', () => {
     assert.equal(choose(text, choice), text);
   });
 
+  it('gives volumes the new patterns for names, and their own paths', () => {
+    const ofMachine = ['/data', 'srv/data', '!/data/keep', 'C:\\films'];
+    const ofVolumes = ['volume/w1/data/tmp/', 'volume/w1/spool'];
+    const entry = entryOf(
+      choose(DECIDED, { exclude: ['*.log', '!a.log', ...ofMachine, ...ofVolumes] }),
+    );
+    assert.deepEqual(entry['excludeInVolumes'], { '*': ['*.log', '!a.log'], 'w1/data': ['/tmp/'] });
+    assert.deepEqual(entry['excludeVolumes'], ['w1/spool']);
+    assert.doesNotMatch(JSON.stringify(entry['folders']), /volume/);
+  });
+
   it('replaces the opposite decisions, and keeps the comments', () => {
     const text = choose(DECIDED, { include: ['/mnt/films'], exclude: ['/mnt/music'] });
     assert.deepEqual(entryOf(text)['folders'], {
@@ -70,6 +81,7 @@ describe('A choice of folders', () => {
     [{ include: ['/backups/prod'] }, /the backup folder/],
     [{ include: ['/srv/cache/fonts'] }, /the pattern "cache\/" excludes it/],
     [{ include: ['/mnt/a'], exclude: ['/mnt/a'] }, /the pattern "\/mnt\/a" excludes it/],
+    [{ exclude: ['volume/data'] }, /does not name a node and a volume/],
     [{ exclude: [' '] }, /matches nothing/],
     [{ exclude: ['#recycle'] }, /matches nothing/],
   ];

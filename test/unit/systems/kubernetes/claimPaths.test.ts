@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { leftOutTest } from '../../../../src/systems/kubernetes/archive/leftOut';
-import { aroundDatabases } from '../../../../src/systems/kubernetes/backup/claimPaths';
+import { aroundDatabases, leftOutTest } from '../../../../src/systems/shared/excludedPaths';
 
 describe('The paths that are left out of a claim', () => {
   const leftOut = (

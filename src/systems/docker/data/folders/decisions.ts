@@ -1,10 +1,10 @@
 import * as z from 'zod';
 import { configErrors } from '../../../../core/config/configErrors';
-import type { FolderDecisions, MountedFolders } from '../../../../core/ports';
+import type { FolderDecisions, ListEdit, MountedFolders } from '../../../../core/ports';
 import { foldersField } from '../../config/folderFields';
 import { normalizedPath } from '../../objects/folders/mounts';
 import { isSkippedPath } from '../../objects/folders/pathRules';
-import { matchesPatterns, patternFor } from '../../../shared/pathPatterns';
+import { matchesPatterns, patternFor, startOf } from '../../../shared/pathPatterns';
 import { desktopPath } from '../../desktop/folderNames';
 import { isWithin } from '../../../../core/util/posixPaths';
 
@@ -26,7 +26,36 @@ export function folderDecisions(connection: unknown): FolderDecisions {
 }
 
 /** See `MountedFolders.edits`. */
-export const folderEdits: MountedFolders['edits'] = ({ connection, backupFolder }, choice) => {
+export const folderEdits: MountedFolders['edits'] = (cluster, { include, exclude }) => [
+  ...editsForFolders(cluster, { include, exclude: exclude.filter((one) => !isOfVolume(one)) }),
+  ...exclude.flatMap(editsForVolumes),
+];
+
+const isOfVolume = (pattern: string) => pattern.startsWith('volume/');
+
+/**
+ * Volumes have a list of their own, so that a pattern which was written for folders never takes files out of their
+ * backups. A path of the machine means nothing in a volume.
+ */
+function editsForVolumes(pattern: string): ListEdit[] {
+  if (!isOfVolume(pattern)) {
+    const name = pattern.replace(/^!/, '');
+    const isPath = desktopPath(name).startsWith('/') || startOf(name) !== undefined;
+    return isPath ? [] : [{ path: ['excludeInVolumes', '*'], add: [pattern], remove: [] }];
+  }
+  const [, volume, path] = /^volume\/([^/]+\/[^/]+)(?:\/?|(\/.+))$/.exec(pattern) ?? [];
+  if (volume === undefined) {
+    throw configErrors.badFolder({
+      message: `"${pattern}" does not name a node and a volume.`,
+      next: 'Enter the path as "ls" prints it, such as "volume/node1/data/cache".',
+    });
+  }
+  return path === undefined
+    ? [{ path: ['excludeVolumes'], add: [volume], remove: [] }]
+    : [{ path: ['excludeInVolumes', volume], add: [path], remove: [] }];
+}
+
+const editsForFolders: MountedFolders['edits'] = ({ connection, backupFolder }, choice) => {
   const before = decidedIn(connection);
   const paths = choice.include.map(includedPath);
   choice.exclude.forEach(assertIsPattern);

@@ -10,11 +10,11 @@ import { deleteEntries } from '../../data/folders/write/deleteEntries';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
 import type { ContentOnNode } from '../../data/incremental/restore/contentOnNode';
 import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
-import { folderPlace } from '../../data/incremental/restore/resticPlace';
+import { folderPlace, volumePlace } from '../../data/incremental/restore/resticPlace';
 import { SparseWriters } from '../../data/sparse/sparseWriters';
 import { PlaceWriter, WHOLE_VOLUME } from '../contents/placeWriter';
 import { leftOutAttributes } from '../volumes/lostAttributes';
-import { lookAtFolder } from '../contents/root';
+import { folderRoot, lookAtFolder } from '../contents/root';
 import { FolderSelection } from '../folders/folderSelection';
 import { TargetFolders } from '../folders/targetFolders';
 import { VolumeRecords } from '../volumes/volumeState';
@@ -77,7 +77,8 @@ export class PlaceRun {
       const volumes = [{ volume: name, folder }];
       this.onNode = await this.restic.find(on, folder, { volumes, writes: true });
     }
-    if (keepsVolume(change) && change.destructive === true && this.onNode === undefined)
+    const isEmptied = keepsVolume(change) && change.destructive === true && !volume.excluded;
+    if (isEmptied && this.onNode === undefined)
       await deleteEntries(await run.helpers.on(on.engine), { volume: name }, [''], run.context);
   }
 
@@ -87,11 +88,18 @@ export class PlaceRun {
     const isReplaced = change.destructive === true;
     const sparse = new SparseWriters(swarm, this.restic, context).find(volume.on, content.folder);
     const listing = swarm.preparation.listings.get(content.folder);
-    const selection = target && new FolderSelection({ change, target, listing, sparse, context });
+    const helpers = await run.helpers.on(volume.on.engine);
+    const root = target ? folderRoot(target) : volume.root;
+    const selection =
+      root.keepsPaths && change.code !== BLOCKER_CODES.volumeInUse
+        ? new FolderSelection({ change, root, helpers, target, listing, sparse, context })
+        : undefined;
     if (onNode === undefined) await selection?.prepare();
-    const store = selection ? { folder: await selection.createRoot() } : { volume: volume.name };
+    const store = (await selection?.createRoot()) ?? root.store;
     if (onNode !== undefined) {
-      const place = target ? folderPlace(target, isReplaced) : { store };
+      const place = target
+        ? folderPlace(target, isReplaced)
+        : volumePlace(volume.name, volume.excluded, isReplaced);
       await onNode.unpack(place, () => volume.markUntouched());
       if (volume.isCreated) await volume.release();
       await this.finish();
@@ -100,7 +108,7 @@ export class PlaceRun {
     return new PlaceWriter({
       id: change.id,
       content,
-      helpers: await run.helpers.on(volume.on.engine),
+      helpers,
       store,
       selection: selection ?? WHOLE_VOLUME,
       sparse,

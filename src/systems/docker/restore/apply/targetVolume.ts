@@ -4,7 +4,7 @@ import { stopsOf } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
 import type { PlaceAccess } from '../../../../core/ports';
 import { objectAt } from '../../../shared/jsonValues';
-import { RESTORED_LABEL, type Definition } from '../../archive/layout';
+import { excludedIn, RESTORED_LABEL, type Definition } from '../../archive/layout';
 import { isRefilled } from '../../changes/decideVolume';
 import { BLOCKER_CODES } from '../../changes/model';
 import { type NodeEngine, engineId } from '../../cluster/engines';
@@ -14,7 +14,7 @@ import { removeEngineObject, removeHelpersAt } from '../../helperContainers/help
 import { buildCreateRequest, NO_IDS } from '../../objects/createRequest';
 import { externalStorageOf } from '../../objects/volumeStorage';
 import { waitUntilUnused } from '../../swarm/restore/holdServices';
-import { lookAtRoot, volumeRoot } from '../contents/root';
+import { lookAtRoot, type Root, volumeRoot } from '../contents/root';
 import { readVolumeIdentity, VolumeRecords } from '../volumes/volumeState';
 import type { ContainerRun } from './containerRun';
 import type { RunState } from './runState';
@@ -45,11 +45,21 @@ export class TargetVolume {
     this.name = change.target ?? change.name;
   }
 
+  /** As `excludedIn`. */
+  get excluded(): readonly string[] | undefined {
+    const { manifest, contents } = this.run.source;
+    return excludedIn(manifest, contents.get(this.change.id)?.folder);
+  }
+
+  get root(): Root {
+    return volumeRoot(this.on, this.name, this.excluded);
+  }
+
   /** As `PlaceAccess.look`. */
   async look(): ReturnType<PlaceAccess['look']> {
-    const { run, on, name } = this;
+    const { run, on } = this;
     if (!(await this.exists())) return 'missing';
-    return lookAtRoot(volumeRoot(on, name), await run.helpers.on(on.engine), run.context.signal);
+    return lookAtRoot(this.root, await run.helpers.on(on.engine), run.context.signal);
   }
 
   /** Deletes an existing volume first, if the plan says so. @returns false if the plan keeps that volume */

@@ -16,6 +16,7 @@ import type { RunHelpers } from '../../helperContainers/runHelpers';
 import { compareTar, type Root } from './root';
 import { isWithin } from '../../../../core/util/posixPaths';
 import { mapConcurrently } from '../../../../core/util/concurrent';
+import { parentFolders } from '../../objects/folders/folder';
 
 /** The default limit on the bytes that are read for comparisons. */
 const DEFAULT_COMPARE_BYTES = 2 ** 30;
@@ -149,13 +150,14 @@ class Comparison {
       const onNode = content.loads ? undefined : await findRestic().catch(() => undefined);
       const tar = listed || content.loads ? undefined : content;
       const found =
-        (await onNode?.look(root)) === 'hasData'
+        !root.keepsPaths && (await onNode?.look(root)) === 'hasData'
           ? 'differs'
           : await this.read((body) => compareTar(body, root, tar, this.reportProgress));
       if (found === 'empty') facts.state = found;
       // Equal files give another tar if the engine can't set their times or report their attributes, or if it was built from a repository.
       const isExact =
         !listed &&
+        !root.keepsPaths &&
         !content.lostTimes &&
         content.acls === undefined &&
         backup.head.manifest.rebuilt !== true;
@@ -199,7 +201,7 @@ class Comparison {
         if (live.bytes > this.saved.bytes) return false;
       }
       reader.finish();
-      return live.sum === this.saved.sum;
+      return live.sumBeside(this.saved) === this.saved.sum;
     });
     this.decide(isSame);
   }
@@ -240,7 +242,7 @@ class Comparison {
   };
 }
 
-type ComparedRoot = Pick<Root, 'type' | 'isKept' | 'nested'>;
+type ComparedRoot = Pick<Root, 'type' | 'keepsPaths' | 'isKept' | 'nested'>;
 
 /** Returns whether an entry is compared. @param ignored paths that are not, with everything below them */
 function entryTestOf({ type, isKept }: ComparedRoot, ignored: readonly string[]): Root['isKept'] {
@@ -253,6 +255,9 @@ export class EntriesChecksum {
   sum = 0n;
   bytes = 0;
   readonly nested = new Set<string>();
+  /** What each folder has added to `sum`, if the root keeps paths. */
+  private readonly folders = new Map<string, bigint>();
+  private readonly aboveKept = new Set<string>();
   private readonly isCompared: Root['isKept'];
 
   constructor(
@@ -266,16 +271,27 @@ export class EntriesChecksum {
   begin(name: string, entry: Pick<TarEntry, 'type' | 'device' | 'size'>): boolean {
     const isWanted = this.isCompared(name, entry);
     if (isWanted) this.bytes += entry.size;
+    else for (const folder of parentFolders(name)) this.aboveKept.add(folder);
     return isWanted;
   }
 
   add(name: string, state: EntryState): void {
-    const { type, nested } = this.root;
+    const { type, keepsPaths, nested } = this.root;
     if (nested.includes(name)) this.nested.add(name);
-    // Kept files change the times of a machine's folders.
-    const time = state.type === 'directory' && type !== 'volume' ? 0 : state.time;
+    // Kept files change the times of their folders.
+    const mayHaveKept = state.type === 'directory' && keepsPaths;
+    const time = mayHaveKept ? 0 : state.time;
     const restored = { ...state, time, hasLostTime: undefined };
     const text = JSON.stringify([type === 'file' || name, restored]);
-    this.sum ^= BigInt(`0x${createHash('sha256').update(text).digest('hex')}`);
+    const hash = BigInt(`0x${createHash('sha256').update(text).digest('hex')}`);
+    if (mayHaveKept) this.folders.set(name, hash);
+    this.sum ^= hash;
+  }
+
+  /** Returns `sum` without the folders that a content lacks, and that stay for the kept files in them. */
+  sumBeside(saved: EntriesChecksum): bigint {
+    return [...this.aboveKept]
+      .filter((name) => !saved.folders.has(name))
+      .reduce((sum, name) => sum ^ (this.folders.get(name) ?? 0n), this.sum);
   }
 }

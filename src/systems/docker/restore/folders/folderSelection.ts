@@ -9,24 +9,34 @@ import { plainName } from '../../data/incremental/restore/listContents';
 import type { SparseWriter } from '../../data/sparse/sparseWriters';
 import type { Listing } from '../../cluster/preparation';
 import { createFolder, entryNameOf } from '../../data/folders/write/createParents';
-import { deleteEntries, parentOf, readEntries } from '../../data/folders/write/deleteEntries';
+import {
+  deleteEntries,
+  parentOf,
+  readEntries,
+  type Store,
+} from '../../data/folders/write/deleteEntries';
 import { ExistingEntries } from '../../data/folders/write/existingEntries';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
 import type { Selection } from '../contents/placeWriter';
+import type { Root } from '../contents/root';
+import type { HelperContainers } from '../../helperContainers/helperContainers';
 
 /** Each deletion takes two requests, so a file that shrinks by less is just replaced. */
 const LARGE_BYTES = 64 << 10;
 
 interface FolderTask {
   change: PlannedChange;
-  target: TargetFolder;
+  root: Root;
+  helpers: HelperContainers;
+  /** Undefined for a volume, which exists by now. */
+  target: TargetFolder | undefined;
   /** The content's entries. A folder that is replaced through the engine needs them. */
   listing: Listing | undefined;
   sparse: SparseWriter | undefined;
   context: RunContext;
 }
 
-/** Selects what is written over a folder or file of a machine, and deletes what is newer, except for the paths to keep. */
+/** Selects what is written over a folder, file or volume, and deletes what is newer, except for the paths to keep. */
 export class FolderSelection implements Selection {
   /** The writer's mount reaches nested file systems, so the engine must not delete a folder by itself. */
   readonly replacesKinds = false;
@@ -39,21 +49,21 @@ export class FolderSelection implements Selection {
   private readonly large = new Map<string, number>();
 
   constructor(private readonly task: FolderTask) {
-    this.existing = new ExistingEntries(task.target.nested);
+    this.existing = new ExistingEntries(task.root.nested);
   }
 
   /** Reads what exists, and deletes what is newer. restic does both by itself. */
   async prepare(): Promise<void> {
-    const { change, target } = this.task;
+    const { change, root } = this.task;
     const found = this.existingType;
     if (found === 'folder') await this.readExisting();
     const hasData = found === 'folder' ? this.existing.hasFiles : found !== undefined;
     if (hasData && change.destructive !== true) {
       throw coreErrors.planChanged({
-        message: `${target.path} got data after the plan was made.`,
+        message: `There is new data in ${root.name} since the plan was made.`,
       });
     }
-    if (change.destructive === true && found === 'folder' && target.folder.Type === 'folder')
+    if (change.destructive === true && found === 'folder' && root.type !== 'file')
       await this.makeRoom();
   }
 
@@ -66,18 +76,20 @@ export class FolderSelection implements Selection {
   }
 
   private get fileName(): string {
-    return entryNameOf(posix.basename(this.task.target.realPath));
+    return entryNameOf(posix.basename(this.task.target?.realPath ?? ''));
   }
 
   private get existingType() {
+    if (this.task.target === undefined) return 'folder';
     const { status } = this.task.target;
     if (status.state === 'unknown') throw status.error;
     return status.state === 'exists' ? status.type : undefined;
   }
 
-  /** @returns the folder to write to */
-  async createRoot(): Promise<string> {
+  /** @returns the folder or volume to write to */
+  async createRoot(): Promise<Store> {
     const { target, context } = this.task;
+    if (target === undefined) return this.task.root.store;
     const { realPath, folder, machine } = target;
     const parent = posix.dirname(realPath);
     if (this.existingType !== undefined && this.existingType !== folder.Type) {
@@ -88,18 +100,19 @@ export class FolderSelection implements Selection {
     // Nobody else may enter the folder until the content has set its owner and mode.
     const closed = { Path: realPath, Mode: 0o700, UID: 0, GID: 0 };
     await createFolder(machine.helpers, root, [closed, ...folder.Parents], context.signal);
-    return root;
+    return { folder: root };
   }
 
   private async readExisting(): Promise<void> {
-    const { change, target, context } = this.task;
-    const { helpers } = target.machine;
-    context.progress({ phase: `Reading the files in ${target.path}` });
+    const { change, root, helpers, target, context } = this.task;
+    context.progress({ phase: `Reading the files in ${root.name}` });
     // What lies on another file system is not listed, and so is never deleted.
-    const isIsolated = change.destructive === true;
-    await helpers.use({ ...target.mount, isIsolated }, context.signal, async (container) =>
+    const mount = target
+      ? { ...target.mount, isIsolated: change.destructive === true }
+      : root.mount;
+    await helpers.use(mount, context.signal, async (container) =>
       readEntries(await helpers.read(container, context.signal), (name, entry) => {
-        this.existing.add(name, entry.type === 'directory', target.isKept(name, entry));
+        this.existing.add(name, entry.type === 'directory', root.isKept(name, entry));
         if (entry.size >= LARGE_BYTES) this.large.set(name, entry.size);
         // A second name would keep the space of a file that is replaced.
         if (entry.type === 'hardlink' && this.large.has(plainName(entry.rawLink)))
@@ -109,9 +122,8 @@ export class FolderSelection implements Selection {
   }
 
   pick(entry: TarEntry): boolean | EntryNames {
-    const { target } = this.task;
     const { type } = entry;
-    if (target.folder.Type === 'file') return type === 'file' && { path: `./${this.fileName}` };
+    if (this.task.root.type === 'file') return type === 'file' && { path: `./${this.fileName}` };
     const name = plainName(entry.rawPath);
     const isFolder = type === 'directory';
     if (this.isLeftAlone(name, entry)) return false;
@@ -124,7 +136,7 @@ export class FolderSelection implements Selection {
   }
 
   private isLeftAlone(name: string, entry: Pick<TarEntry, 'type'>): boolean {
-    return this.existing.isKept(name) || this.task.target.isForbidden(name, entry);
+    return this.existing.isKept(name) || this.task.root.isForbidden(name, entry);
   }
 
   /** Writing a hard link also sets the owner and mode of its other name. */
@@ -148,14 +160,14 @@ export class FolderSelection implements Selection {
 
   /** The engine deletes each file just before it writes that file. All other space has to be freed first. */
   private async makeRoom(): Promise<void> {
-    const { listing, target, sparse } = this.task;
+    const { listing, root, sparse } = this.task;
     if (listing === undefined) throw new Error(`${this.subject} was not listed.`);
     const names: string[] = [];
     for (const [name, { isFolder, size }] of listing) {
       if (this.isLeftAlone(name, { type: isFolder ? 'directory' : 'file' })) continue;
       const leastBytes = sparse?.sizes.has(size) === true ? 0 : size;
       const shrinks =
-        (this.large.get(name) ?? 0) - leastBytes >= LARGE_BYTES && !target.nested.includes(name);
+        (this.large.get(name) ?? 0) - leastBytes >= LARGE_BYTES && !root.nested.includes(name);
       if (this.isOtherKind(name, isFolder) || shrinks) names.push(name);
     }
     await this.delete([
@@ -165,12 +177,13 @@ export class FolderSelection implements Selection {
   }
 
   private async delete(names: readonly string[]): Promise<void> {
-    const { machine, realPath } = this.task.target;
-    await deleteEntries(machine.helpers, { folder: realPath }, names, this.task.context);
+    const { helpers, root, context } = this.task;
+    await deleteEntries(helpers, root.store, names, context);
   }
 
   private pathOf(name: string): string {
-    return posix.join(this.task.target.path, decodeRawName(name));
+    const { target, change } = this.task;
+    return posix.join(target?.path ?? change.id, decodeRawName(name));
   }
 
   private protectedError(name: string): Error {

@@ -8,14 +8,14 @@ import type { TargetFolder } from '../../data/folders/write/targetFolder';
 
 interface GuardedFolder {
   id: string;
-  target: TargetFolder;
+  target: Pick<TargetFolder, 'isForbidden' | 'isKept'> & { isExcluded?: boolean };
   saved: SavedFiles;
   live: LiveFiles;
   /** The changes for files that a safety backup lacks. */
   deletions: readonly EngineFileChange[];
 }
 
-/** Blocks the changes of single files that would write or delete what a restore of their whole folder would not. */
+/** Blocks the changes of single files that would write or delete what a restore of their whole folder or volume would not. */
 export function guardFiles(
   changes: readonly EngineFileChange[],
   { id, target, saved, live, deletions }: GuardedFolder,
@@ -34,7 +34,7 @@ export function guardFiles(
     const isStray = parentOf(name) !== '' && saved.files.get(parentOf(name))?.type !== 'directory';
     if (isStray || target.isForbidden(name, state)) {
       reasons.set(file, 'A restore never writes to this path.');
-    } else if (now !== undefined && (target.isExcluded || target.isKept(name, now))) {
+    } else if (now !== undefined && (target.isExcluded === true || target.isKept(name, now))) {
       reasons.set(file, 'It is excluded, so it is not replaced. Move it away first.');
     } else if (hasOtherFiles(name)) {
       // The folder may contain excluded files or other file systems.

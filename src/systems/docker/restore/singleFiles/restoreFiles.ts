@@ -56,6 +56,8 @@ import { targetNodeFor } from '../../changes/targetNode';
 import { windowsPath } from '../../desktop/folderNames';
 import { withShareNodes } from '../../changes/shares';
 import { withTargetStorage } from '../places/targetStorage';
+import { excludedIn } from '../../archive/layout';
+import { volumeRoot } from '../contents/root';
 
 type Request = Pick<ItemisedRequest, 'choices'>;
 
@@ -98,8 +100,10 @@ export async function planFiles(
         const { files, target, definition, on, store } = await volumes.open(id);
         const live = await files.readCurrent(saved, selection.withRelated, lacking);
         const deletions = decideDeletions({ definition, lacking, live, target }, volumes.planning);
+        const excluded = excludedIn(source.manifest, source.contents.get(id)?.folder);
+        const guarded = target ?? (excluded && volumeRoot(on, definition.name, excluded));
         const guard = (some: EngineFileChange[]) =>
-          target ? guardFiles(some, { id, target, saved, live, deletions }) : some;
+          guarded ? guardFiles(some, { id, target: guarded, saved, live, deletions }) : some;
         const decided = [...guard(decideFiles(id, saved, live, choices)), ...deletions];
         const together = withRelatedFiles(decided, { id, saved, live, choices, target });
         const own = planFilesPlace(together, definition, selection, volumes.planning);

@@ -16,7 +16,6 @@ import type { LocalChange } from '../../compose/projects/stops';
 import { linkKeyOf } from '../../data/incremental/restore/dataItem';
 import { listContents } from '../../data/incremental/restore/listContents';
 import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
-import { folderPlace, type ResticPlace } from '../../data/incremental/restore/resticPlace';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
 import { entryNameOf } from '../../data/folders/write/createParents';
 import type { Store } from '../../data/folders/write/deleteEntries';
@@ -29,6 +28,9 @@ import type { LiveTarget } from '../../changes/target';
 import { volumesFolderOf, type Disks, type Usage } from './disks';
 import { externalStorageOf } from '../../objects/volumeStorage';
 import { isWithin } from '../../../../core/util/posixPaths';
+import { excludedIn } from '../../archive/layout';
+import { isRefilled } from '../../changes/decideVolume';
+import { findKeptFile, folderRoot, type Root, volumeRoot } from '../contents/root';
 
 const TAR_HEADER_BYTES = 512;
 
@@ -52,7 +54,7 @@ interface Written extends LocalChange {
   folder: string;
   target: TargetFolder | undefined;
   /** Undefined if the volume or folder is created. */
-  existing: ResticPlace | undefined;
+  existing: Root | undefined;
   /** By the holes that are kept. */
   savedBytes: number;
 }
@@ -71,6 +73,7 @@ export async function measurePlaces(
   const blockers: PlanLine[] = [];
   const rough: Written[] = [];
   for (const one of await writtenPlaces(places, changes, from)) {
+    blockers.push(...(await keptFileLines(one, from)));
     await setSpace(one, from, async () => {
       const survey = one.place.isReplaced && one.existing ? await surveyOf(one, from) : undefined;
       if (survey?.obstacle !== undefined)
@@ -100,6 +103,26 @@ export async function measurePlaces(
   return blockers;
 }
 
+/** A volume gets other settings only by being deleted, which its excluded files would not survive. */
+async function keptFileLines(
+  { place, change, on, existing }: Written,
+  { restic, signal }: Measuring,
+): Promise<PlanLine[]> {
+  const settings = change.differences ?? [];
+  if (existing?.type !== 'volume' || !existing.keepsPaths) return [];
+  if (isRefilled(settings) || change.code === BLOCKER_CODES.volumeInUse) return [];
+  const kept = await findKeptFile(existing, (await restic.hostOn(on)).helpers, signal);
+  if (kept === undefined) return [];
+  return [
+    blocker(
+      'swarm.pathInTheWay',
+      `${place.id} can't be replaced`,
+      `Its settings differ, and creating it again would delete excluded files, such as ${kept}. ` +
+        `Move or delete these files first. To restore only its files, select ${change.id}/.`,
+    ),
+  ];
+}
+
 async function writtenPlaces(
   places: readonly Place[],
   changes: readonly LocalChange[],
@@ -116,7 +139,9 @@ async function writtenPlaces(
     const exists = target
       ? target.status.state === 'exists' && target.status.type === 'folder'
       : action === 'update';
-    const existing = target ? folderPlace(target) : { store: { volume } };
+    const existing = target
+      ? folderRoot(target)
+      : volumeRoot(on, volume, excludedIn(source.manifest, folder));
     const savedBytes =
       files && (await sparse.prepare(on, folder, files.sizes)) ? files.savedBytes : 0;
     written.push({
@@ -258,7 +283,7 @@ async function freedBy(
     return { bytes: inBlocks(sizes.get(name) ?? 0), inodes: 1 };
   }
   const isDeleted = (name: string, isFolder: boolean) =>
-    target?.isKept(name, { type: isFolder ? 'directory' : 'file' }) !== true &&
+    !existing.isKept(name, { type: isFolder ? 'directory' : 'file' }) &&
     ![...foreign].some((one) => isWithin(name, one));
   return disks.freedIn(on, existing.store, isDeleted);
 }

@@ -12,7 +12,7 @@ import { callEngine } from '../../engine/callEngine';
 import { engineId } from '../../cluster/engines';
 import { labelledSchema } from '../../engine/apiSchemas';
 import type { DockerEngine } from '../../engine/engine';
-import { definitionId, RESTORED_LABEL } from '../../archive/layout';
+import { definitionId, excludedIn, RESTORED_LABEL } from '../../archive/layout';
 import { isUnnamedVolume } from '../../inventory/unnamedVolumes';
 import { isLocalFolder } from '../../inventory/volumes';
 import { candidateNames, type VolumeState } from '../../changes/model';
@@ -123,7 +123,7 @@ export async function compareVolumes(
       candidates.set(stateId, {
         id,
         content,
-        root: volumeRoot(engine, volumeName),
+        root: volumeRoot(engine, volumeName, excludedIn(source.manifest, content.folder)),
         key: [engineId(engine), volumeName, identity, content.sha256].join(' '),
         facts: { state: isRestored ? 'restored' : 'unknown' },
         sharedVolume: isShared ? volumeName : undefined,

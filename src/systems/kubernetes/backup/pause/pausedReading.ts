@@ -1,7 +1,8 @@
 import { messageOf, throwIfCancelled } from '../../../../core/errors';
 import type { HelperShell, RunContext, SaveStop } from '../../../../core/ports';
 import { runCommand } from '../../../../databases/scripts';
-import { FILER_FOLDER, FILER_PATTERN, leftOutTest } from '../../archive/leftOut';
+import { FILER_FOLDER, FILER_PATTERN } from '../../archive/leftOut';
+import { leftOutTest } from '../../../shared/excludedPaths';
 import { type StoredVolume, volumeId } from '../../archive/storedData';
 import { MOUNT } from '../../data/helper/helperPod';
 import type { Pause } from './pause';

@@ -9,7 +9,7 @@ import {
 import type { PlannedChange } from '../../../../core/model/plan';
 import { info } from '../../../../core/model/planLines';
 import { StepError } from '../../cluster/waitFor';
-import { leftOutTest } from '../../archive/leftOut';
+import { leftOutTest } from '../../../shared/excludedPaths';
 import { volumeId } from '../../archive/storedData';
 import type { DataPlanning, Fill } from './fill';
 import { findSaved } from './savedFiles';

@@ -12,7 +12,7 @@ const KEY_NAME = /\.(key|pem|env|p12|pfx)$|^id_(rsa|dsa|ecdsa|ed25519)(_sk)?$/i;
 const MAX_KEY_FILES = 1000;
 const VOLUME: FolderSource['folder'] = { Name: '', Type: 'folder', Exclude: [], Without: [] };
 
-/** Removes from a folder's tar what its content lacks on purpose, and devices, which no restore would accept. */
+/** Removes from the tar of a folder or volume what its content lacks on purpose, and devices, which no restore would accept. */
 export class FolderFilter {
   /** The paths of the files that look like keys. */
   readonly keyFiles: string[] = [];
@@ -21,14 +21,15 @@ export class FolderFilter {
   /** Hard links whose content came under a name that is left out. */
   readonly #orphans = new Set<string>();
 
-  /** @param isDumped for names in the tar */
+  /** @param isAlsoLeftOut for names in the tar */
   constructor(
     private readonly folder: FolderSource['folder'] = VOLUME,
-    isDumped?: (name: string) => boolean,
+    isAlsoLeftOut?: (name: string, isFolder: boolean) => boolean,
   ) {
     const isLeftOut = isLeftOutOf(folder);
     this.#isLeftOut = (path, isFolder) =>
-      isLeftOut(path, isFolder) || isDumped?.(posix.relative(`/${folder.Name}`, path)) === true;
+      isLeftOut(path, isFolder) ||
+      isAlsoLeftOut?.(posix.relative(`/${folder.Name}`, path), isFolder) === true;
     this.#picker = new EntryPicker((entry) => this.#keeps(entry), `The tar of /${folder.Name}`);
   }
 

@@ -3,7 +3,7 @@ import type { NodeEngine } from '../../../cluster/engines';
 import type { HelperMount } from '../../../helperContainers/helperContainers';
 import type { RunHelpers } from '../../../helperContainers/runHelpers';
 import { isHardwareDevice } from '../../../../../archives/tar/entryChecker';
-import { decodeRawName, type TarEntry } from '../../../../../archives/tar/tarHeaders';
+import { decodeRawName } from '../../../../../archives/tar/tarHeaders';
 import type { Definition } from '../../../archive/layout';
 import type { DockerConnections } from '../../../cluster/connections';
 import { folderSourceOf, type FolderMachine } from '../backup/folderSource';
@@ -15,6 +15,7 @@ import { isMountedFile, isPlainPath } from '../../../objects/mountedFiles';
 import { entryNameOf } from './createParents';
 import { pathsInUse } from './pathsInUse';
 import { isWithin } from '../../../../../core/util/posixPaths';
+import { type EntryTest, excludedEntryTest } from '../../volumePaths';
 
 /** A machine that paths are restored on. It remembers what it has read. */
 export interface TargetMachine extends FolderMachine {
@@ -54,9 +55,9 @@ export interface SavedFolder {
   /** As in the backup, also after a move. */
   folder: MountedFolder;
   path: string;
+  /** For a volume with `o: bind`, as `excludedIn`. */
+  excluded?: readonly string[] | undefined;
 }
-
-type EntryTest = (name: string, entry: Pick<TarEntry, 'type' | 'device'>) => boolean;
 
 /** The place of a folder on the target. Names are relative to it, with one character for each byte. */
 export interface TargetFolder extends SavedFolder {
@@ -87,7 +88,7 @@ export async function findTargetFolder(
   const isFile = status.state === 'exists' ? status.type !== 'folder' : folder.Type === 'file';
   const today = await folderSourceOf(machine, path, isFile);
   const isExcluded = isLeftOutOf(today.folder)(path, !isFile);
-  const lacks = entryTestOf(folder);
+  const lacks = saved.excluded ? excludedEntryTest(saved.excluded) : entryTestOf(folder);
   const isSkipped = entryTestOf({ ...today.folder, Exclude: [] });
   const isLeftOutToday = isExcluded ? isSkipped : entryTestOf(today.folder);
   const restored = others.saved.filter((one) => one.kind === 'folder' || isMountedFile(one));

@@ -5,6 +5,8 @@ import type { Definition } from '../../../archive/layout';
 import { isPlannedFolder } from '../../folders/backup/planFolders';
 import { machinePathOf } from '../../../objects/folders/folder';
 import { dumpedPatternsOf } from '../../databases/serverFiles';
+import { resticPatternsOf } from '../../../../shared/excludedPaths';
+import { excludedOf } from '../../volumePaths';
 
 /** Each mounted folder has a root of its own, because one may lie inside another that leaves it out. */
 function folderRootOf({ name }: Definition): string {
@@ -21,7 +23,8 @@ export function dataPathOf(content: Definition): string {
 /** Returns restic's patterns for what a content lacks on purpose. */
 export function exclusionsOf(content: Definition): string[] {
   const dumped = dumpedPatternsOf(content, dataPathOf(content));
-  if (!isPlannedFolder(content)) return dumped;
+  if (!isPlannedFolder(content))
+    return [...resticPatternsOf(dataPathOf(content), excludedOf(content) ?? []), ...dumped];
   const { Exclude, Without } = content.source.folder;
   const root = folderRootOf(content);
   return [

@@ -14,7 +14,7 @@ import { ensureHelperImage } from '../backup/helperImage';
 import { type HelperHost, startRestic } from '../backup/resticHelper';
 import type { RepositoryContent, RepositoryContents } from './repositoryContent';
 import { ContentOnNode } from './contentOnNode';
-import type { ResticPlace } from './resticPlace';
+import { type ResticPlace, volumePlace } from './resticPlace';
 import { type ResticRoute, storeKey } from '../../../cluster/preparation';
 
 /** What a node's helper is started for. */
@@ -100,7 +100,7 @@ export class NodeRestic {
     const isMounted = volume !== undefined && shared.hasVolume(volume);
     try {
       const read = await found.readAhead(async () =>
-        isMounted ? { store: { volume } } : findFolder(),
+        isMounted ? volumePlace(volume, content.excluded) : findFolder(),
       );
       if (read) this.swarm.preparation.compared.set(storeKey(on.engine, read.store), read.compared);
     } catch (error) {

@@ -6,7 +6,7 @@ import { resticErrors } from '../../../../../restic/errors';
 import { isHardwareDevice } from '../../../../../archives/tar/entryChecker';
 import { decodeRawName } from '../../../../../archives/tar/tarHeaders';
 import type { SwarmHead } from '../../../archive/headReader';
-import { dataOf, isStreamed, type ContentSummary } from '../../../archive/layout';
+import { dataOf, excludedIn, isStreamed, type ContentSummary } from '../../../archive/layout';
 import { entryPathOf } from '../../folders/backup/folderSource';
 import { folderSchema, type MountedFolder } from '../../../objects/folders/folder';
 import { isLeftOutOf } from '../../../objects/folders/pathRules';
@@ -15,6 +15,7 @@ import { ContentReader } from './contentReader';
 import { joinNames, parentNameOf, type DataItem } from './dataItem';
 import { engineTar } from './engineTar';
 import { selectedItems } from './selectedItems';
+import { excludedEntryTest } from '../../volumePaths';
 
 /** A volume, mounted folder, dump or image of an incremental backup. Its methods throw `restic.*`. */
 export class RepositoryContent {
@@ -23,6 +24,7 @@ export class RepositoryContent {
     readonly summary: ContentSummary,
     private readonly origin: {
       mounted: MountedFolder | undefined;
+      excluded: readonly string[] | undefined;
       bucket: string | undefined;
     },
     private readonly data: DataReader | undefined,
@@ -32,6 +34,11 @@ export class RepositoryContent {
   /** As `RepositoryRef.address`. */
   get bucket(): string | undefined {
     return this.origin.bucket;
+  }
+
+  /** As `excludedIn`. */
+  get excluded(): readonly string[] | undefined {
+    return this.origin.excluded;
   }
 
   /** Otherwise it is a dump, an image or a mounted file. */
@@ -98,10 +105,13 @@ export class RepositoryContent {
     return engineTar(items, this.filter());
   }
 
-  /** A folder's snapshot may contain more than a backup in one file would. */
+  /** A snapshot may contain more than a backup in one file would. */
   private filter(): (item: DataItem) => boolean {
     const { mounted } = this.origin;
-    if (mounted === undefined) return () => true;
+    if (mounted === undefined) {
+      const isExcluded = excludedEntryTest(this.excluded);
+      return (item) => !isExcluded(item.name, item);
+    }
     const isLeftOut = isLeftOutOf(mounted);
     return (item) =>
       !isHardwareDevice(item) &&
@@ -141,7 +151,7 @@ export function repositoryContents(
     const bucket = incremental?.repositories.find(
       ({ name }) => name === stored.repository,
     )?.address;
-    const origin = { mounted, bucket };
+    const origin = { mounted, excluded: excludedIn(manifest, summary.folder), bucket };
     contents.set(summary.folder, new RepositoryContent(stored, summary, origin, data, context));
   }
   return contents;

@@ -3,6 +3,7 @@ import { isHardwareDevice } from '../../../../../archives/tar/entryChecker';
 import type { Store } from '../../folders/write/deleteEntries';
 import type { TargetFolder } from '../../folders/write/targetFolder';
 import { rawNameOf } from './dataItem';
+import { excludedEntryTest } from '../../volumePaths';
 
 /** A volume or folder of the target, and what a restore leaves alone there. */
 export interface ResticPlace extends Pick<UnpackRequest, 'exclude' | 'isLeftAlone'> {
@@ -19,15 +20,34 @@ export function isHardware(entry: PlacedEntry | undefined): boolean {
 
 /** @param deletes whether what the content lacks is deleted */
 export function folderPlace(target: TargetFolder, deletes = true): ResticPlace {
-  const { realPath, mount, nested, isKept, isForbidden } = target;
+  const { realPath, mount, isKept } = target;
   const covered = 'covered' in mount ? mount.covered : [];
   return {
     store: { folder: realPath },
     exclude: covered.map(rawNameOf).filter((name) => isKept(name, { type: 'directory' })),
-    isLeftAlone(name, live, saved) {
-      if (live !== undefined && isKept(name, asInTar(live))) return true;
-      if (saved !== undefined) return isHardware(saved) || isForbidden(name, asInTar(saved));
-      return !deletes || live?.type === 'socket' || nested.includes(name);
-    },
+    isLeftAlone: leftAloneTest(target, deletes),
+  };
+}
+
+/** As `folderPlace`. @param excluded as `excludedIn` */
+export function volumePlace(
+  volume: string,
+  excluded: readonly string[] | undefined,
+  deletes = true,
+): ResticPlace {
+  const isKept = excludedEntryTest(excluded);
+  const isLeftAlone =
+    excluded && leftAloneTest({ isKept, isForbidden: isKept, nested: [] }, deletes);
+  return { store: { volume }, ...(isLeftAlone && { isLeftAlone }) };
+}
+
+function leftAloneTest(
+  { nested, isKept, isForbidden }: Pick<TargetFolder, 'nested' | 'isKept' | 'isForbidden'>,
+  deletes: boolean,
+): NonNullable<ResticPlace['isLeftAlone']> {
+  return (name, live, saved) => {
+    if (live !== undefined && isKept(name, asInTar(live))) return true;
+    if (saved !== undefined) return isHardware(saved) || isForbidden(name, asInTar(saved));
+    return !deletes || live?.type === 'socket' || nested.includes(name);
   };
 }

@@ -29,13 +29,13 @@ async function restore(Type: 'folder' | 'file', entries: readonly Entry[]) {
   let failure: Error | undefined;
   const task = {
     change: { id: 'folder/node1/srv/data' },
+    root: { type: Type, nested: [], isForbidden: (name: string) => name.startsWith('backups') },
+    helpers,
     target: {
       path: '/srv/data',
       realPath: '/srv/data',
       folder: { Type, Parents: [] },
       status: { state: 'missing' },
-      nested: [],
-      isForbidden: (name: string) => name.startsWith('backups'),
       machine: { helpers, on: { info: {}, node: 'node1' } },
     },
     context: { signal },
