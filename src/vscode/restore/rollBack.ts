@@ -18,7 +18,7 @@ export async function rollBack(
   const chosen = await chooseBackup(
     services,
     { entry },
-    `Select the backup to roll ${item.name} back to. You see the plan first.`,
+    `Select a backup of ${item.name} from before the deploy. You see the plan first.`,
     filterOf((backup) => canRollBackTo(entry, backup, item.id), {
       text: `No usable backup of ${entry.config.name} contains ${item.name}.`,
       next: BACK_UP,

@@ -4,6 +4,7 @@ import {
   hasPath,
   isLiveLoad,
   isOnShare,
+  isUndoChange,
   renamesGroup,
 } from '../../core/model/changeGuards';
 import { SAME_DATABASE } from '../../core/model/plan';
@@ -257,6 +258,9 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
       : kind) + (hasShareFiles ? ' on a share' : origin);
   const isInPlace = isLoaded && change.action !== 'create' && change.target === undefined;
   const canRename = !isInPlace && objects.canChooseNewName(change, choices);
+  // The reason of a restore's deletion says what is kept.
+  const isOverwritten = change.action !== 'delete' || isUndoChange(change);
+  const losesData = change.destructive && isActiveChange(change) && isOverwritten;
   const ownPolicy = choices.conflicts?.[id];
   // Some objects, such as a folder in place of a file, are replaced only on request.
   const isSkipped = status === 'conflict' && !ownPolicy && !state.choices.conflict;
@@ -290,8 +294,7 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
         </div>
       </th>
       <td>
-        <Icon name={icon} class={`inline ${tone}`} />{' '}
-        {status === 'done' && change.action === 'delete' ? 'Deleted' : badge}
+        <Icon name={icon} class={`inline ${tone}`} /> {badge}
       </td>
       <td>
         {isEditable && hasWays && <LoadChoice state={state} change={change} />}
@@ -303,7 +306,7 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
             first={6}
           />
         ))}
-        {change.destructive && isActiveChange(change) && !result && (
+        {losesData && !result && (
           <p>
             <Icon name="flame" class="inline bad" />
             Existing data is lost.
