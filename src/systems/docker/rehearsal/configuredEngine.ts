@@ -39,8 +39,10 @@ const LEASE_RENEWAL_MS = 30_000;
 const UNCANCELLABLE_TIMEOUT_MS = 30_000;
 /** The networks that an engine creates itself. It leaves the last one behind when it leaves a swarm. */
 const BUILT_IN_NETWORKS = ['bridge', 'host', 'none', 'ingress', 'docker_gwbridge'];
-/** The variables that ssh needs. Docker's are left out, so that only the configuration selects the engine. */
+/** The variables that ssh needs. Those with Docker's address are left out, so that only the configuration selects the engine. */
 const SSH_VARIABLES = ['PATH', 'HOME', 'USERPROFILE', 'SystemRoot', 'SSH_AUTH_SOCK'];
+/** For the logins at registries. The credential helper of a Linux desktop needs the bus. */
+const LOGIN_VARIABLES = ['DOCKER_CONFIG', 'DOCKER_AUTH_CONFIG', 'DBUS_SESSION_BUS_ADDRESS'];
 
 const networksSchema = z.array(z.looseObject({ Name: z.string() }));
 const helperSchema = labelledSchema.extend({ Id: z.string(), State: z.string().optional() });
@@ -57,10 +59,10 @@ export async function startOnConfiguredEngine(
   { env, contents, report }: Parameters<StartRehearsalSystem>[0],
   { signal, log }: Parameters<StartRehearsalSystem>[1],
 ): ReturnType<StartRehearsalSystem> {
-  const sshEnv = sshVariablesOf(env);
+  const variables = rehearsalVariablesOf(env);
   const connection = { host };
-  const target = await resolveEngineTarget(swarmConnectionSchema.parse(connection), sshEnv);
-  const engine = openEngine(target, sshEnv);
+  const target = await resolveEngineTarget(swarmConnectionSchema.parse(connection), variables);
+  const engine = openEngine(target, variables);
   try {
     const info = await callEngine(
       engine,
@@ -96,7 +98,7 @@ export async function startOnConfiguredEngine(
     };
     return {
       connected: { name: 'rehearsal', system: 'swarm', connection, secrets: {} },
-      env: sshEnv,
+      env: variables,
       title: `the Docker engine at ${engine.where}`,
       stop,
       ...rounds,
@@ -107,8 +109,10 @@ export async function startOnConfiguredEngine(
   }
 }
 
-export function sshVariablesOf(env: Environment): Environment {
-  return Object.fromEntries(SSH_VARIABLES.map((name) => [name, env[name]]));
+export function rehearsalVariablesOf(env: Environment): Environment {
+  return Object.fromEntries(
+    [...SSH_VARIABLES, ...LOGIN_VARIABLES].map((name) => [name, env[name]]),
+  );
 }
 
 function unsuitableEngineError({ where }: DockerEngine, reason: string) {

@@ -35,7 +35,7 @@ import { loadImage } from '../images/loadImage';
 import { isStoredAs } from '../restore/databases/databaseRun';
 import { namesInHelper, TarRequest, type SendTar } from '../restore/contents/tarRequest';
 import { FLUSH_TIMEOUT_SECONDS } from '../restore/contents/placeWriter';
-import { sshVariablesOf } from './configuredEngine';
+import { rehearsalVariablesOf } from './configuredEngine';
 import { normalizeEntryPath } from '../../../archives/tar/entryStates';
 import type { TarEntry } from '../../../archives/tar/tarHeaders';
 import { defined } from '../../../core/util/defined';
@@ -119,7 +119,7 @@ export function enginesOf({
   const connection = swarmConnectionSchema.parse({ host });
   const name = `${cluster.name}.rehearsal`;
   const other = { name, system: cluster.system, connection, secrets: {} };
-  return new DockerConnections(other, sshVariablesOf(env), state);
+  return new DockerConnections(other, rehearsalVariablesOf(env), state);
 }
 
 function savedDatabase(

@@ -55,6 +55,8 @@ export const startRehearsalSystem: StartRehearsalSystem = async (options, contex
     await createRehearsalSwarm(engine);
     return {
       connected: { name: 'rehearsal', system: 'swarm', connection, secrets: {} },
+      // It reaches no registry, so it gets no login.
+      env: { DOCKER_CONFIG: folder },
       title: 'a Docker engine of its own on this machine',
       ...(await planSingleNodeRounds(node, contents)),
       stop: program.stop,
