@@ -23,7 +23,9 @@ import {
 } from './model';
 import { shortListText } from './decideNetwork';
 import { storageOf } from './shares';
-import { KEEP_UNNAMED, unnamedVolumeUser } from './unnamed';
+import { isEmptyPlace, isScratchVolume, KEEP_UNNAMED, unnamedVolumeUser } from './unnamed';
+import { serviceVolumes } from './placeIds';
+import { mountMatchesVolume } from '../inventory/volumes';
 import { isInMemoryVolume, externalStorageOf } from '../objects/volumeStorage';
 
 /** Decides how to restore a volume: its definition, and its content if the backup has it. */
@@ -32,6 +34,8 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
   const content = source.contents.get(definition.id);
   const node = planning.nodeFor(definition.node ?? '');
   const size = defined({ bytes: content?.fileBytes ?? content?.bytes });
+  const unneeded = whyUnneeded(definition, node, planning);
+  if (unneeded !== undefined) return { action: 'leave', reason: unneeded };
   if (node?.reached !== true) return { ...size, ...decideMissingNode(definition, node) };
   const user = answeredYes(choices, KEEP_UNNAMED)
     ? undefined
@@ -79,6 +83,36 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
     });
   }
   return { ...size, ...decideExistingVolume(definition, node, found, state, content, planning) };
+}
+
+/** Returns why a volume needs neither a node nor a name, because its service works with any new one. */
+function whyUnneeded(
+  volume: Definition,
+  node: TargetNode | undefined,
+  planning: Planning,
+): string | undefined {
+  const { source, choices } = planning;
+  const { id, name } = volume;
+  if (choices.rename?.[id] !== undefined || answeredYes(choices, KEEP_UNNAMED)) return undefined;
+  const isEmpty = isEmptyPlace(id, source) && externalStorageOf(volume) === undefined;
+  if (isScratchVolume(id, source))
+    return isEmpty
+      ? 'It is empty and has no name. Each task gets a new one.'
+      : `It has no name, and each replica gets a new one. To get its files, restore with \`--answer ${KEEP_UNNAMED}=yes\`.`;
+  if (!isEmpty) return undefined;
+  const isMounted = source.definitions
+    .flatMap(serviceVolumes)
+    .some((mount) => mountMatchesVolume(mount, name));
+  const hasNamesake = source.definitions.some(
+    (other) =>
+      other.kind === 'volume' &&
+      other.name === name &&
+      planning.changeOf(other.id)?.chosen === true &&
+      planning.nodeFor(other.node ?? '') === node,
+  );
+  return isMounted && (node?.reached !== true || hasNamesake)
+    ? 'It is empty. Docker creates it where a task needs it.'
+    : undefined;
 }
 
 /**

@@ -1,8 +1,9 @@
 import { listAt, textAt } from '../../shared/jsonValues';
-import type { Definition } from '../archive/layout';
+import { findDefinition, serversOf, streamsOf, type Definition } from '../archive/layout';
 import { placeOf } from '../../../core/protection/movedServices';
 import { isActiveChange } from '../../../core/model/restoreChoices';
 import { isUnnamedVolume, type MountedBy } from '../inventory/unnamedVolumes';
+import { modeText } from '../objects/serviceMode';
 import { BLOCKER_CODES, type DefinitionChange, type RestoreSource } from './model';
 import { containerVolumes } from '../objects/containers/references';
 
@@ -16,13 +17,40 @@ export interface UnnamedVolume extends MountedBy {
   node: string;
 }
 
-/** The unnamed volumes whose service is known, by the service's name. */
-export function unnamedVolumesByService({
-  manifest,
-}: Pick<RestoreSource, 'manifest'>): Map<string, UnnamedVolume[]> {
+/** Whether the backup has a volume or folder, but no data in it. A database's data may be in a dump alone. */
+export function isEmptyPlace(id: string, { contents }: RestoreSource): boolean {
+  const { fileBytes, loads, refused } = contents.get(id) ?? {};
+  return fileBytes === 0 && loads === undefined && refused === undefined;
+}
+
+/**
+ * Whether an unnamed volume is left to the engine, which gives each task a new one. That holds if the volumes at its
+ * path are empty, or belong to replicas on several nodes that are no databases. Names would tie these to their nodes.
+ */
+export function isScratchVolume(volumeId: string, source: RestoreSource): boolean {
+  const { manifest, definitions } = source;
+  const user = manifest.volumes.find(({ id }) => id === volumeId)?.mountedBy;
+  const service = user && findDefinition(definitions, 'service', user.service);
+  if (user === undefined || service === undefined) return false;
+  const atPath = manifest.volumes.filter(
+    ({ mountedBy }) => mountedBy?.service === user.service && mountedBy.path === user.path,
+  );
+  const filled = atPath.filter(({ id }) => !isEmptyPlace(id, source));
+  if (filled.length === 0) return true;
+  const isDatabase = [...streamsOf(manifest), ...serversOf(manifest)].some((dump) =>
+    dump.database
+      ? atPath.some(({ id }) => id === dump.database?.place)
+      : dump.service === user.service,
+  );
+  const isSpread = new Set(atPath.map(({ node }) => node)).size > 1;
+  return isSpread && !isDatabase && !modeText(service).includes('global');
+}
+
+/** The unnamed volumes that have data of a known service, by the service's name. */
+export function unnamedVolumesByService(source: RestoreSource): Map<string, UnnamedVolume[]> {
   const found = new Map<string, UnnamedVolume[]>();
-  for (const { id, node, mountedBy } of manifest.volumes) {
-    if (mountedBy === undefined) continue;
+  for (const { id, node, mountedBy } of source.manifest.volumes) {
+    if (mountedBy === undefined || isScratchVolume(id, source)) continue;
     const { service } = mountedBy;
     found.set(service, [...(found.get(service) ?? []), { id, node, ...mountedBy }]);
   }
@@ -96,7 +124,7 @@ export function withUnnamedNote(
   changes: readonly DefinitionChange[],
 ): DefinitionChange {
   const { id, action, chosen } = change;
-  if (change.kind !== 'volume' || !chosen) return change;
+  if (change.kind !== 'volume' || !chosen || isScratchVolume(id, source)) return change;
   const user = source.manifest.volumes.find((one) => one.id === id)?.mountedBy;
   const add = (text: string) => ({
     ...change,

@@ -3,7 +3,7 @@ import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { textAt, valueAt } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import type { Planning, TargetNode } from '../../changes/model';
-import { serviceMounts } from '../../changes/unnamed';
+import { isEmptyPlace, serviceMounts } from '../../changes/unnamed';
 import { mountMatchesVolume } from '../../inventory/volumes';
 import { foldersMountedBy } from '../../objects/folders/mounts';
 import { declaredStorageOf } from '../../objects/storage';
@@ -36,7 +36,7 @@ export function localMountsOf(service: Definition, planning: Planning): LocalMou
       if (!contents.has(saved.id) || !mountMatchesVolume(name, saved.name)) return [];
       if (storageOf(saved, planning.source).kind === 'share') return [];
       const node = planning.nodeFor(saved.node ?? '');
-      const isEmpty = contents.get(saved.id)?.fileBytes === 0;
+      const isEmpty = isEmptyPlace(saved.id, planning.source);
       const isIdle = manifest.idleVolumes?.includes(saved.id) === true;
       return node?.reached ? { saved, node, isEmpty, isIdle } : [];
     });

@@ -9,6 +9,7 @@ import { expectedService } from '../../changes/expectedState';
 import type { Planning, TargetNode } from '../../changes/model';
 import { isNodeUp, isRenamedNode, isReplacedByNamesake } from '../../changes/targetNode';
 import { modeText } from '../../objects/serviceMode';
+import { externalStorageOf } from '../../objects/volumeStorage';
 import { movesFor, type ServiceMove } from './abandonedPlaces';
 import { allowedNodes, matchingNodes, withConstraints, withTargetHostName } from './constraints';
 import { placementConstraints } from '../../objects/nodeConstraints';
@@ -63,7 +64,12 @@ export function placeService(service: Definition, planning: Planning): PlacedSer
 /** @param spec has the constraints as they are on the target */
 function findPlacement(service: Definition, spec: JsonObject, planning: Planning): Placement {
   if (planning.target.nodes.length < 2) return {};
-  const mounts = placingMountsOf(service, planning);
+  // Each node can create an empty volume, but not a folder.
+  const mounts = placingMountsOf(service, planning).filter(({ places }) =>
+    places.some(
+      ({ saved, isEmpty }) => !isEmpty || saved.kind === 'folder' || externalStorageOf(saved),
+    ),
+  );
   const ofOldNode = mounts.find(({ name, places }) =>
     places.some(({ saved: { node: savedNode = '' }, node }) => {
       const changed = isRenamedNode(savedNode, planning) ? HOST_NAME_TEMPLATE : NODE_TEMPLATE;

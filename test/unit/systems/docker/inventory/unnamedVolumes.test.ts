@@ -146,7 +146,7 @@ describe('anonymous volumes of a swarm', () => {
     assert.equal(again['service/store']?.action, 'leave');
   });
 
-  it('pin their task to its node, and block the service if they were on several nodes', () => {
+  it('pin their task to its node, and block replicas on several nodes only for a database', () => {
     const source = backupOf({ [A]: db(1) });
     const two = targetWith({ nodes: [node('node1'), node('node2')] });
     assert.match(plan(source, two).byId['service/store']?.reason ?? '', /keeps it on node1/);
@@ -165,7 +165,15 @@ describe('anonymous volumes of a swarm', () => {
       ),
       manifest: { ...both.manifest, volumes: both.manifest.volumes.map(toNode2) },
     };
-    const change = plan(spread, two).byId['service/store'];
+    const stateless = plan(spread, two);
+    assert.deepEqual([stateless.byId['service/store']?.action, stateless.mounts], ['create', []]);
+    assert.match(stateless.byId[`volume/node2/${B}`]?.reason ?? '', /keepUnnamed=yes/);
+    const kept = plan(spread, two, { answers: { keepUnnamed: 'yes' } });
+    assert.equal(kept.byId[`volume/node2/${B}`]?.action, 'create');
+
+    const dumps = [{ id: 'dump/store/all', service: 'store', name: 'all', folder: 'all' }];
+    const database = { ...spread, manifest: { ...spread.manifest, dumps } };
+    const change = plan(database, two).byId['service/store'];
     assert.deepEqual(
       [change?.action, change?.code, change?.acceptable],
       ['cannot', 'volumeSplit', true],

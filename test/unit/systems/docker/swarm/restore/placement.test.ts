@@ -188,6 +188,8 @@ describe('the placement of a restored service', () => {
       /^update .*keeps it on w1/,
     ],
     ['ignores an empty volume of the same name', { data: both, emptyOn: 'w1' }, /keeps it on w2/],
+    ['adds nothing for an empty volume', { emptyOn: 'w1' }, /^create$/],
+    ['needs no node for an empty volume', { emptyOn: 'w1', nodes: ['m1', 'w2'] }, /^create$/],
     ['blocks one task with data on two nodes', { data: both }, /^cannot volumeSplit/],
     [
       'accepts replicas whose nodes all have data',
