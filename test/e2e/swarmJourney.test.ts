@@ -237,4 +237,87 @@ describe('A person with a Docker swarm @repeatable', function () {
     await workbench.answerNotification('include 1 folder, and exclude 1 folder', 'Back Up Now');
     await workbench.row(VIEW, /^prodSecret without its value/);
   });
+
+  /** Returns each service of the stack, with its variables. */
+  async function deployed(): Promise<string[]> {
+    const { docker } = shop.engine;
+    const ids = (await docker('stack', 'services', '--quiet', 'shop')).trim().split('\n');
+    const format = '{{.Spec.Name}} {{.Spec.TaskTemplate.ContainerSpec.Env}}';
+    return (await docker('service', 'inspect', '--format', format, ...ids))
+      .trim()
+      .split('\n')
+      .sort();
+  }
+
+  it('rolls a bad deploy back from the row of its stack', async () => {
+    await workbench.hideNotifications();
+    await shop.engine.docker(
+      ...['service', 'create', '--detach', '--init', '--name', 'shop_promo'],
+      ...['--label', 'com.docker.stack.namespace=shop', 'shell:1', 'sleep', '100000'],
+    );
+    const backup = workbench.quickPickItem('before-change');
+    await workbench.contextMenu(VIEW, /^shop(?!_)/, 'Roll Back…', backup);
+    assert.match((await workbench.quickPickItems()).at(-1) ?? '', /before-change/);
+    await workbench.screenshotsInThemes('roll-back-backups');
+    await workbench.pick('before-change');
+    await page()
+      .getByRole('heading', { name: /Replaces 1 object and deletes 1 service/ })
+      .waitFor();
+    await page()
+      .getByRole('row', { name: /shop_promo.*Delete/s })
+      .waitFor();
+    await workbench.screenshotsInThemes('roll-back-plan');
+    await page().getByRole('button', { name: 'Restore…' }).click();
+    assert.match(await workbench.dialogText(), /Deletes service\/shop_promo.*brings back/s);
+    await workbench.screenshotsInThemes('roll-back-dialog');
+    await workbench.answerDialog('Restore prod');
+    await page()
+      .getByRole('heading', { name: 'Restored', exact: true })
+      .waitFor({ timeout: 180_000 });
+    await page()
+      .getByRole('row', { name: /shop_promo.*Deleted/s })
+      .waitFor();
+    await workbench.notification('from before-change, and deleted 1 object');
+    assert.deepEqual(await deployed(), ['shop_queue []', 'shop_web []']);
+  });
+
+  it('reverts the rollback, which brings the deleted service back', async () => {
+    await workbench.hideNotifications();
+    await page().getByRole('button', { name: 'Revert Restore…' }).click();
+    await page()
+      .getByRole('row', { name: /shop_promo.*Create/s })
+      .waitFor();
+    await workbench.screenshotsInThemes('roll-back-revert');
+    await page().getByRole('button', { name: 'Restore…' }).click();
+    await workbench.answerDialog('Restore prod');
+    await page()
+      .getByRole('heading', { name: 'Restored', exact: true })
+      .waitFor({ timeout: 180_000 });
+    assert.deepEqual(await deployed(), [
+      'shop_promo []',
+      'shop_queue []',
+      'shop_web [COLOUR=blue]',
+    ]);
+  });
+
+  it('finds the rollback in the Command Palette', async () => {
+    await workbench.closeEditors();
+    await workbench.hideNotifications();
+    await workbench.runCommand('Cluster Backup: Roll Back a Stack or Compose Project…');
+    await workbench.pick('prod');
+    await workbench.quickPickItem('before-change').waitFor();
+    assert.doesNotMatch((await workbench.quickPickItems()).join(), /Safety/i);
+    await workbench.pressInPick('Escape');
+  });
+
+  it('plans the rollback from the page of a backup', async () => {
+    await workbench.openRow(VIEW, 'before-change');
+    const button = page().getByRole('button', { name: 'Roll Back shop…' });
+    await button.focus();
+    await workbench.screenshotsInThemes('roll-back-button');
+    await button.press('Enter');
+    await page()
+      .getByRole('heading', { name: /deletes 1 service/ })
+      .waitFor();
+  });
 });
