@@ -112,19 +112,20 @@ export function restoredMessage(
   const cluster = withServer(`"${plan.cluster}"`, on);
   if (shortfalls !== undefined && unplannedShortfalls(shortfalls).length > 0)
     return { text: `${shortfallTitle(cluster, shortfalls)} from ${backup}.`, isPartial: true };
-  const { create, update, conflict, cannot } = countActions(plan.changes ?? []);
+  const { create, update, delete: deleted, conflict, cannot } = countActions(plan.changes ?? []);
   const isSelection = only.length > 0 || plan.changes?.some(({ chosen }) => !chosen) === true;
   const part =
     isSelection && create + update > 0
       ? `${counted(create + update + conflict + cannot, 'object')} in `
       : '';
   const rest = exceptionText(plan, MAX_NOTIFIED_CHARACTERS) || attentionText(results);
+  const deletions = deleted > 0 ? `, and deleted ${counted(deleted, 'object')}` : '';
   const hasOnlyCreated = plan.changes
     ?.filter(isActiveChange)
     .every(({ action, destructive }) => action === 'create' && !destructive);
   const final = canRevert || hasOnlyCreated ? '' : "; this can't be reverted";
   return {
-    text: `Restored ${part}${cluster} from ${backup}${rest}${final}.`,
+    text: `Restored ${part}${cluster} from ${backup}${rest || deletions}${final}.`,
     isPartial: rest !== '',
   };
 }

@@ -44,6 +44,7 @@ import {
 import { objectText } from '../data/contents';
 import { FOLDERS_PREFIX } from '../objects/folders/coverage';
 import { isMountedFile, projectFilesText } from '../objects/mountedFiles';
+import { stackRestoreActions } from './stackActions';
 
 /** A volume, a mounted folder, a dump, an image or the Raft folder, as an archive contains it. */
 export interface ArchiveContent extends Omit<ContentSummary, 'sha256'> {
@@ -304,20 +305,15 @@ function stacksTable({ definitions, stacks, manifest }: ArchiveFindings): Table 
   const withFile = new Set(stacks);
   const rows = [...members].map(([name, { services, others }]): Row => {
     const cells = [name, services.size, others];
-    const restore = {
-      id: 'restoreOnly',
-      on: `stack:${name}`,
-      icon: 'history',
-      title: `Restore Only ${name}…`,
-    };
-    if (!isOfSwarm(manifest)) return { cells, actions: [restore] };
+    const restores = stackRestoreActions(name, manifest?.only);
+    if (!isOfSwarm(manifest)) return { cells, actions: restores };
     const title = `Open stack ${name} as Compose`;
     const open = { id: 'compose', on: name, icon: 'file-code', title };
-    if (withFile.has(name)) return { cells: [...cells, 'Yes'], actions: [open, restore] };
+    if (withFile.has(name)) return { cells: [...cells, 'Yes'], actions: [open, ...restores] };
     const reason =
       notes.find(({ kind, object }) => kind === 'noComposeFile' && object === name)?.text ??
       'There is none in this backup. Its definitions are complete.';
-    return { cells: [...cells, reason], actions: [restore] };
+    return { cells: [...cells, reason], actions: restores };
   });
   const count = (title: string) => ({ title, figures: 'count' as const });
   const others = count('Other objects');
