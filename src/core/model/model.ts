@@ -142,6 +142,8 @@ export interface RestoreChoices {
   only?: ItemSelector[] | undefined;
   /** `only` names objects, so the key of a folder does not select the keys in it. */
   isExact?: boolean | undefined;
+  /** For going back: the paths of the services and containers that the restore has added to a stack. They are deleted. */
+  added?: string[] | undefined;
   /** IDs of changes to skip. */
   except?: string[] | undefined;
   /** Default: the first of the plan's `conflictPolicies`, or `skip`. */

@@ -7,6 +7,7 @@ const conflictPolicy = z.enum(['skip', 'replace', 'rename', 'add']);
 export const choicesSchema = z.object({
   only: z.array(z.object({ kind: text, name: text })).optional(),
   isExact: z.boolean().optional(),
+  added: texts.optional(),
   except: texts.optional(),
   conflict: conflictPolicy.optional(),
   conflicts: z.record(text, conflictPolicy).optional(),

@@ -111,11 +111,7 @@ describe('A Compose project that is restored as a unit', () => {
 
     assert.match(detailOf(planned, 'swarm.containersAttached'), /^guest\./);
     assert.deepEqual(await running(), ['guest', 'reader', 'shop-app-1', 'shop-db-1']);
-    assert.match((await machine.containers()).join('\n'), /shop-added-1 \w+ exited/);
-    assert.equal(
-      await docker('inspect -f {{.HostConfig.RestartPolicy.Name}} shop-added-1'),
-      'unless-stopped',
-    );
+    assert.doesNotMatch((await machine.containers()).join('\n'), /shop-added-1/);
     assert.equal(
       await exec('guest', 'cat /unnamed/f; ls /sys/class/net | grep eth'),
       'good\neth0\n',

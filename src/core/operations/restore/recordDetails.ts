@@ -20,7 +20,7 @@ const revertSchema = z.object({
   /** Set if the restore is reverted by an undo. */
   paths: z.array(z.string()).optional(),
   choices: choicesSchema
-    .pick({ only: true, isExact: true, conflict: true, conflicts: true, accept: true })
+    .pick({ only: true, isExact: true, added: true, conflict: true, conflicts: true, accept: true })
     .optional(),
   stays: z.array(z.string()),
 });

@@ -1,4 +1,10 @@
-import { hasPath, isLiveLoad, isSingleDatabase, revertedByOf } from '../../model/changeGuards';
+import {
+  hasPath,
+  hasTargetNode,
+  isLiveLoad,
+  isSingleDatabase,
+  revertedByOf,
+} from '../../model/changeGuards';
 import type { ErrorInfo } from '../../errors';
 import type { ChangeResult, RestoreChoices, ItemSelector } from '../../model/model';
 import { type AnyRestorePlan, isHostedPlan, type PlannedChange } from '../../model/plan';
@@ -93,12 +99,19 @@ export function revertOf(
   // The safety backup can have the data under other names, such as the volumes that a dump was loaded into.
   const hasOthers = scope?.some((part) => !ids.some((id) => `${id}/`.startsWith(part))) === true;
   const choices: RestoreChoices = hasOthers ? { conflict: 'replace' } : revertChoices(updated);
+  // A program of the restored release must not go on with the data of the other one.
+  const added = choices.conflict === 'replace' ? created.filter(isInStack).map(writtenId) : [];
   return {
     by: 'restore',
     safetyBackup,
-    stays: created.map(writtenId),
-    choices: { ...choices, ...accepted },
+    stays: created.map(writtenId).filter((path) => !added.includes(path)),
+    choices: { ...choices, ...(added.length > 0 && { added }), ...accepted },
   };
+}
+
+function isInStack(change: PlannedChange): boolean {
+  const isProgram = change.kind === 'service' || change.kind === 'container';
+  return isProgram && change.groupKind === 'stack' && !hasTargetNode(change);
 }
 
 function revertChoices(updated: readonly PlannedChange[]): RestoreChoices {

@@ -5,6 +5,8 @@ import { composeService } from '../objects/containers/order';
 import { FINISHED, isFinished, isJob, restartConditionOf } from '../objects/serviceMode';
 import { answeredYes, type DefinitionChange, type Planning } from './model';
 import { isRehearsal } from './rehearsal';
+import { mountedDataOf } from './mountedData';
+import { isInMemoryVolume } from '../objects/volumeStorage';
 
 /** The answer that runs again what had finished. */
 export const RUN_FINISHED = 'runFinished';
@@ -31,6 +33,25 @@ export function hadFinished(service: Definition, existing: Definition | undefine
 export function staysFinished(service: Definition, planning: Planning): boolean {
   if (answeredYes(planning.choices, RUN_FINISHED) || isRehearsal(planning.choices)) return false;
   return hadFinished(service, planning.findLive('service', service.name)) !== false;
+}
+
+/** Whether a container that had completed runs again, before those that wait for it. */
+export function runsAgain(
+  container: Definition,
+  { source, choices }: Pick<Planning, 'source' | 'choices'>,
+) {
+  return answeredYes(choices, RUN_FINISHED) || fillsMemory(container, source);
+}
+
+/** No backup has what a container has put into a volume in memory, so only that container can bring it back. */
+export function fillsMemory(container: Definition, { definitions }: Planning['source']): boolean {
+  const written = mountedDataOf(container, definitions).filter(({ readOnly }) => !readOnly);
+  return definitions.some(
+    (saved) =>
+      saved.kind === 'volume' &&
+      isInMemoryVolume(saved) &&
+      written.some(({ volume }) => volume === saved.name),
+  );
 }
 
 /** With `RUN_FINISHED`, a finished service is written also if it matches the backup, so that Docker runs it. */

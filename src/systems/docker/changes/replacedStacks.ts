@@ -29,10 +29,15 @@ export function isReplacedStack(stack: string | undefined, planning: Planning): 
 export function isAddedService(live: Definition, planning: Planning): boolean {
   return (
     live.kind === 'service' &&
-    isReplacedStack(live.stack, planning) &&
+    (isReplacedStack(live.stack, planning) || isAddedByRestore(live, planning)) &&
     !planning.source.definitions.some(({ id }) => id === live.id) &&
     !isNeededByRestore(live, planning)
   );
+}
+
+/** Whether this restore goes back from one that has created a service or container. */
+export function isAddedByRestore({ id }: Definition, { choices }: Planning): boolean {
+  return choices.added?.includes(id) === true;
 }
 
 /** Whether the user lets the restore delete a service or container that was added after the backup. */

@@ -21,7 +21,7 @@ export async function withFinished(
   });
 }
 
-export function hasFinished(service: Definition, tasks: readonly unknown[]): boolean {
+function hasFinished(service: Definition, tasks: readonly unknown[]): boolean {
   const stateOf = (task: unknown) => textAt(task, 'Status', 'State') ?? '';
   const current = tasks.filter((task) => valueAt(task, 'DesiredState') !== 'remove');
   // A node that is down never reports the end of its tasks.

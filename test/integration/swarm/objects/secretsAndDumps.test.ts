@@ -112,7 +112,7 @@ describe('The values of secrets, dumps and images @repeatable', function () {
     assert.equal(await inTask(empty, 'db', 'cat', '/run/secrets/db.txt'), VALUE);
     const services = () => empty.docker('service', 'ls', '--format', '{{.Name}}');
     const job = ['restore', id, '--to', 'next', '--only', 'service/migrate', '--yes'];
-    assert.match((await run(...job, '--accept', 'runsAgain', '--dry-run')).out, /Jobs run again/);
+    assert.match((await run(...job, '--dry-run')).out, /Finished, and not run again: migrate/);
     assert.equal(await services(), 'db\nweb\n');
     assert.equal((await run(...job)).code, 0);
     assert.equal(await services(), 'db\nmigrate\nweb\n');

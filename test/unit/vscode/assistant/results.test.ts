@@ -58,7 +58,7 @@ describe('The results of the assistant’s tools', () => {
       change('service/mail', { action: 'cannot', code: 'imageMissing', ...quotes }),
     ];
     const questions = [{ answer: 'node', title: 'hunter2', value: 'hunter2' }];
-    const line = { code: 'swarm.jobs', title: 'Jobs run again', detail: 'hunter2', questions };
+    const line = { code: 'swarm.runsAgain', title: 'Jobs run again', detail: 'hunter2', questions };
     const plan = { ...itemisedPlan(changes), items: [{ severity: 'warning' as const, ...line }] };
     const text = JSON.stringify(planResult(plan, {}, { zone: 'UTC' }));
     assert.match(text, /Jobs run again.*service\/mail","code":"imageMissing".*service\/web/);

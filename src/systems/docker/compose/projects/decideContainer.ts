@@ -10,7 +10,6 @@ import { isInRestoredFolder } from '../../changes/decideFolder';
 import { HOSTNAME, needsSavedHostname } from '../../changes/hostnames';
 import { shortListText } from '../../changes/decideNetwork';
 import {
-  answeredYes,
   cannotRestore,
   BLOCKER_CODES,
   createUnlessBlocked,
@@ -54,7 +53,7 @@ import { isAwaitedBy, keepsRunning } from './dependsOn';
 import { secondWriterReason } from './secondWriter';
 import { makesWay } from './selection';
 import { unrestoredDataReason } from './unrestoredData';
-import { isKeptStopped, RUN_FINISHED } from '../../changes/idlePrograms';
+import { isKeptStopped, runsAgain } from '../../changes/idlePrograms';
 
 const REPLACE_REASON =
   'The existing container is stopped, and removed once the new one has been started.';
@@ -171,7 +170,7 @@ function idleNote(container: Definition, { source, choices }: Planning): string 
   if (isContainerRunning(container.value)) return 'It is from "compose run", so it is not started.';
   if (!isAwaitedBy(container, source.definitions.filter(keepsRunning)))
     return 'It was stopped, so it is not started.';
-  return answeredYes(choices, RUN_FINISHED)
+  return runsAgain(container, { source, choices })
     ? 'It had completed. It runs again before a container that waits for that is started.'
     : 'It had completed, so it does not run again.';
 }

@@ -4,7 +4,7 @@ import { defined } from '../../../../core/util/defined';
 import type { Definition } from '../../archive/layout';
 import { isContainerRunning } from '../../objects/containers/createRequest';
 import { isMadeByCompose, isOneOff, isTransient } from '../../objects/containers/order';
-import { mayDelete, selectsWholeStack } from '../../changes/replacedStacks';
+import { isAddedByRestore, mayDelete, selectsWholeStack } from '../../changes/replacedStacks';
 import type { Planning, RestoreSource } from '../../changes/model';
 import { resolveBackupScope } from '../../inventory/scope';
 
@@ -68,7 +68,7 @@ export function isAddedContainer(live: Definition, planning: Planning): boolean 
     isMadeByCompose(live.value) &&
     (isContainerRunning(live.value) || !isOneOff(live.value)) &&
     !isTransient(live.value) &&
-    isInReplacedProject(live, planning) &&
+    (isInReplacedProject(live, planning) || isAddedByRestore(live, planning)) &&
     !savedContainers(planning, live.node).some(({ name }) => name === live.name)
   );
 }

@@ -10,8 +10,7 @@ import { knownContainerNames } from '../../compose/projects/users';
 import { isContainerRunning } from '../../objects/containers/createRequest';
 import { isHeldBack } from '../../compose/projects/changeKinds';
 import { liveMembers } from '../../compose/projects/members';
-import { RUN_FINISHED } from '../../changes/idlePrograms';
-import { answeredYes } from '../../changes/model';
+import { runsAgain } from '../../changes/idlePrograms';
 
 /** A container of the target, and the change that restores it. */
 export interface PlannedMember extends Member {
@@ -34,7 +33,8 @@ export function plannedMembers(run: RunState): PlannedMember[] {
     const name = change.target ?? change.name;
     const id = definitionId('container', name, node);
     const existing = members.get(id);
-    const mayRun = !isHeldBack(change) && answeredYes(request.choices, RUN_FINISHED);
+    const mayRun =
+      !isHeldBack(change) && runsAgain(definition, { source, choices: request.choices });
     if (isKept) {
       if (existing === undefined) continue;
       const { State } = (isContainerRunning(existing.value) ? existing : definition).value;

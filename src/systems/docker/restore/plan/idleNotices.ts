@@ -4,6 +4,7 @@ import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { listText, truncatedListText } from '../../../../text/figures';
 import type { Definition } from '../../archive/layout';
 import {
+  fillsMemory,
   hadFinished,
   isKeptStopped,
   isNamed,
@@ -21,8 +22,8 @@ const RUN_QUESTION: ListedQuestion = {
   answer: RUN_FINISHED,
   title: 'Run what had finished again',
   options: [
-    { value: 'no', label: 'No' },
     { value: 'yes', label: 'Yes' },
+    { value: 'no', label: 'No' },
   ],
 };
 
@@ -48,7 +49,7 @@ export function finishedNotices(changes: readonly PlannedChange[], planning: Pla
   const running = source.definitions.filter(keepsRunning);
   const stateOf = (program: Definition) =>
     program.kind === 'container'
-      ? isAwaitedBy(program, running)
+      ? isAwaitedBy(program, running) && !fillsMemory(program, source)
       : hadFinished(program, planning.findLive('service', program.name));
   const mayRun = (program: Definition) => !isKeptStopped(program, choices);
   const finished = chosen.filter((program) => mayRun(program) && stateOf(program) === true);

@@ -394,7 +394,6 @@ describe('the plan of a swarm restore', () => {
       return action === 'cannot' ? [code, acceptable] : action;
     };
     assert.equal(decided({}), 'create');
-    assert.equal(decided({ accept: ['runsAgain'] }), 'create');
     assert.equal(decided({ answers: { withoutContainers: 'yes' } }), 'create');
   });
 

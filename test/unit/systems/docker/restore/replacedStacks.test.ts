@@ -66,6 +66,17 @@ describe('the plan that rolls a stack back', () => {
     assert.deepEqual(deleted({ ...ROLLBACK, except: ['service/shop_sweeper'] }), []);
   });
 
+  it('deletes what the restore has added when it goes back', () => {
+    const only = [{ kind: 'volume', name: 'shop_rows' }];
+    const goingBack: RestoreChoices = {
+      conflict: 'replace',
+      only,
+      added: ['service/shop_sweeper'],
+    };
+    assert.deepEqual(deleted(goingBack), ['service/shop_sweeper']);
+    assert.deepEqual(plan(goingBack)[ROWS]?.stops, ['shop_db', 'shop_sweeper']);
+  });
+
   it('stops the stack for its data, but no finished job and no cache', () => {
     const stopped = ['shop_db', 'shop_sweeper', 'shop_web', 'shop_worker'];
     assert.deepEqual(plan(ROLLBACK)[ROWS]?.stops, stopped);
