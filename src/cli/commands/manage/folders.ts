@@ -36,7 +36,7 @@ export function foldersCommand(program: Command, withCli: WithCli): void {
     )
     .option(
       '--exclude <pattern>',
-      'do not back up this path, or what matches this pattern, e.g. "*.log"; repeatable',
+      'do not back up this path, or what matches this pattern, e.g. "*.log" or "volume/node1/data/cache"; repeatable',
       collectValues,
     )
     .action(withCli<Options>((cli, [name = ''], options) => chooseFolders(cli, name, options)));

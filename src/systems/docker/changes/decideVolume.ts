@@ -1,7 +1,7 @@
 import { defined } from '../../../core/util/defined';
 import { maskSharePasswords } from '../../../core/util/redact';
 import { conflictPolicyOf } from '../../../core/model/restoreChoices';
-import { definitionId, type Definition } from '../archive/layout';
+import { definitionId, type Definition, excludedIn } from '../archive/layout';
 import { INCOMPLETE_CODE, refusalText } from '../archive/refusals';
 import type { MountedBy } from '../inventory/unnamedVolumes';
 import { isBoundInProject } from './decideFolder';
@@ -151,7 +151,9 @@ function decideExistingVolume(
     return {
       action: 'update',
       differences: found,
-      reason: 'The volume exists and is empty. Its content is restored.',
+      reason: excludedIn(planning.source.manifest, content?.folder)
+        ? 'The volume exists and is empty, except for excluded files. Its content is restored.'
+        : 'The volume exists and is empty. Its content is restored.',
     };
   }
   if (conflictPolicyOf(planning.choices, definition.id) === 'skip') {
@@ -171,8 +173,9 @@ function decideExistingVolume(
     return cannotRestore(BLOCKER_CODES.noContent, reason, { differences: found });
   }
   if (users.length === 0 || !acceptsBlocker(planning.choices, BLOCKER_CODES.volumeInUse)) {
+    const kept = excludedIn(planning.source.manifest, content?.folder) && ' Excluded files stay.';
     const reason = isRefilled(found)
-      ? 'Its files are replaced, and newer ones are deleted.'
+      ? `Its files are replaced, and newer ones are deleted.${kept ?? ''}`
       : 'The volume and all its data are deleted and created again.';
     return decideOverwrite(found, reason);
   }
