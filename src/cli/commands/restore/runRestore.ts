@@ -24,6 +24,7 @@ import { hasNothingToDo } from '../../../sheets/unfinished';
 import { shellWord } from '../../../text/escape';
 import { truncatedListText } from '../../../text/figures';
 import { UNFINISHED_RESTORE_CODE } from '../../../core/operations/replace/waysOut';
+import { afterRunningBackup } from '../../afterRunningBackup';
 import type { Cli } from '../../cli';
 import { hostedRefOf, type FoundHosted } from '../../lookup/hostedBackups';
 import type { SourceDocument } from '../../lookup/source';
@@ -78,7 +79,9 @@ export async function runRestore(
   options: RestoreOptions,
   typed = toRestoreChoices(options),
 ): Promise<RestoreResult | undefined> {
-  const run = () => restoreAndPrint(cli, request, options, typed);
+  const { connected, backupFolder } = request.target.cluster;
+  const context = await afterRunningBackup(cli, { name: connected.name, backupFolder }, options);
+  const run = () => restoreAndPrint({ ...cli, context }, request, options, typed);
   // No helper container may wait for a user's answer.
   if (!options.yes || options.dryRun) return run();
   const { keepingAdapter } = await import('../../../runtime/cluster/withAdapter');
