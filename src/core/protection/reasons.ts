@@ -159,7 +159,7 @@ const LACK_WORDS: Readonly<Record<LackCause, LackWords>> = {
   imageGone: {
     label: 'image gone',
     text: 'These images are in use, but could not be saved, and no registry is known to have them',
-    fix: 'Create their containers or services again from an image that exists, for example with `docker compose up -d --force-recreate`',
+    fix: 'Create their containers or services again from an image that exists',
   },
   notExported: {
     label: 'not fully exported',

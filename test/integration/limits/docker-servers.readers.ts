@@ -13,7 +13,7 @@ import { EngineEvents } from '../../../src/systems/docker/data/pause/engineEvent
 import {
   MAX_SECRET_BYTES,
   readMountedSecrets,
-} from '../../../src/systems/docker/backup/readMountedSecrets';
+} from '../../../src/systems/docker/inventory/readMountedSecrets';
 import { UcpCommandLog, IdleWatch } from '../../../src/systems/ucp/container/output';
 import { UcpCommandContainer } from '../../../src/systems/ucp/container/commandContainer';
 import { resolveUcpVersion } from '../../../src/systems/ucp/versions';

@@ -100,7 +100,8 @@ export function revertOf(
   const hasOthers = scope?.some((part) => !ids.some((id) => `${id}/`.startsWith(part))) === true;
   const choices: RestoreChoices = hasOthers ? { conflict: 'replace' } : revertChoices(updated);
   // A program of the restored release must not go on with the data of the other one.
-  const added = choices.conflict === 'replace' ? created.filter(isInStack).map(writtenId) : [];
+  const added =
+    choices.conflict === 'replace' ? created.filter(isGroupedProgram).map(writtenId) : [];
   return {
     by: 'restore',
     safetyBackup,
@@ -109,9 +110,9 @@ export function revertOf(
   };
 }
 
-function isInStack(change: PlannedChange): boolean {
+function isGroupedProgram(change: PlannedChange): boolean {
   const isProgram = change.kind === 'service' || change.kind === 'container';
-  return isProgram && change.groupKind === 'stack' && !hasTargetNode(change);
+  return isProgram && change.group !== undefined && !hasTargetNode(change);
 }
 
 function revertChoices(updated: readonly PlannedChange[]): RestoreChoices {

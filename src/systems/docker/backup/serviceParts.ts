@@ -32,7 +32,7 @@ import {
 } from '../images/localImages';
 import { containerTasks, listRunningTasks, type RunningTask } from '../inventory/runningTasks';
 import type { BackupPart } from '../inventory/scope';
-import { readMountedSecrets } from './readMountedSecrets';
+import { readMountedSecrets } from '../inventory/readMountedSecrets';
 import { isMountedFile } from '../objects/mountedFiles';
 import type { DockerConnections } from '../cluster/connections';
 import { messageOf } from '../../../core/errors';

@@ -1,6 +1,6 @@
 import type { PlannedChange } from '../../../../core/model/plan';
 import type { RunContext } from '../../../../core/ports';
-import { readMountedSecrets } from '../../backup/readMountedSecrets';
+import { readMountedSecrets } from '../../inventory/readMountedSecrets';
 import type { PlanInput, TargetFacts } from '../../changes/model';
 import type { LiveTarget } from '../../changes/target';
 import { listRunningTasks } from '../../inventory/runningTasks';

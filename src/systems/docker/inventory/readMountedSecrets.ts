@@ -4,7 +4,7 @@ import type { DockerEngine } from '../engine/engine';
 import { runInContainer } from '../engine/exec';
 import { objectAt, textAt } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
-import type { RunningTask } from '../inventory/runningTasks';
+import type { RunningTask } from './runningTasks';
 import { withTimeLimit } from '../../../core/util/timeLimit';
 import { readLimited } from '../../../core/util/chunks';
 
