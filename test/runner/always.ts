@@ -137,6 +137,8 @@ const CRASHES_AND_EMERGENCIES = [
   'swarm/restore/lostWorker',
   'swarm/restore/serviceList',
   'swarm/restore/starts',
+  'cli/waiting',
+  'compose/excludeInVolumes',
   'swarm/relay/lifetime',
   'etcd/printedSteps',
   'vault/restore/disaster',
