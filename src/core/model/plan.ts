@@ -107,6 +107,8 @@ export interface PlanQuestion {
   title: string;
   /** A suggestion, which is used only if the user confirms it. */
   value?: string;
+  /** In a terminal, Enter confirms `value`. */
+  isDefault?: boolean;
   /** The possible answers. Any text is allowed if absent. */
   options?: { value: string; label: string; detail?: string }[];
   /** Before a backup, a user who is present is asked this question. Without an answer, `value` applies. */

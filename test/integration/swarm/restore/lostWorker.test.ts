@@ -122,7 +122,7 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
     assert.match(planned.text, new RegExp(`To continue, run:.* --answer ${answer}`));
 
     const asked = await onTerminal(cli, `cluster-backup restore ${id} --to prod`, [
-      [/\(proposed\)[^]*Replacement for node[^]*Enter to skip/, spare.hostname],
+      [/\(proposed\)[^]*Replacement for node[^]*to skip/, ''],
       [/Creates[^]*(Type |y\/N)/i, 'no'],
     ]);
     assert.match(asked.text, new RegExp(`Creates.*volume/${spare.hostname}/db`));

@@ -1,17 +1,43 @@
-import type { ListedQuestion } from '../../../../core/model/plan';
+import type { ListedQuestion, PlanLine, PlannedChange } from '../../../../core/model/plan';
+import { blocker, unlessAccepted, warning } from '../../../../core/model/planLines';
 import { textAt } from '../../../shared/jsonValues';
 import { findDefinition } from '../../archive/layout';
-import type { PlanInput, TargetNode } from '../../changes/model';
+import { shortListText } from '../../changes/decideNetwork';
+import { BLOCKER_CODES, type PlanInput, type TargetNode } from '../../changes/model';
 import { backupNodeNames, targetNodeFor } from '../../changes/targetNode';
+
+type Input = Pick<PlanInput, 'source' | 'target' | 'choices'>;
+
+function isOtherSwarm({ source: { manifest }, target: { swarmId } }: Input): boolean {
+  return Boolean(manifest.swarm?.id && swarmId && manifest.swarm.id !== swarmId);
+}
+
+/** Another swarm has none of the data, so there the services must not start until it has nodes to go to. */
+export function missingNodesLine(
+  missing: readonly string[],
+  input: Input,
+  changes: readonly PlannedChange[],
+): PlanLine {
+  const title = `Missing or not connected: ${shortListText(missing)}`;
+  const questions = replacementQuestions(missing, input);
+  const lacksData = changes.some(
+    ({ kind, chosen, code }) =>
+      chosen && code === BLOCKER_CODES.nodeMissing && (kind === 'volume' || kind === 'folder'),
+  );
+  if (!lacksData || !isOtherSwarm(input)) {
+    const detail = 'Their objects are not restored, unless you choose replacement nodes.';
+    return warning('swarm.nodeMissing', title, detail, { questions });
+  }
+  const detail = 'Choose the nodes that get their data, or accept a restore without that data.';
+  const line = blocker('swarm.nodeMissing', title, detail, { questions, acceptable: true });
+  return unlessAccepted(line, input.choices.accept);
+}
 
 /**
  * Asks which node replaces each missing one, and proposes a different node for each. A node with the same role comes
- * first, and then a node that is new since the backup.
+ * first, and then a node that is new since the backup. In a smaller swarm, a node replaces several.
  */
-export function replacementQuestions(
-  missing: readonly string[],
-  input: Pick<PlanInput, 'source' | 'target' | 'choices'>,
-): ListedQuestion[] {
+export function replacementQuestions(missing: readonly string[], input: Input): ListedQuestion[] {
   const { source, target, choices } = input;
   const saved = backupNodeNames(source);
   const taken = new Set([...saved].map((name) => choices.answers?.[`node:${name}`]));
@@ -30,9 +56,9 @@ export function replacementQuestions(
     const current = targetNodeFor(name, input);
     // A node that is up needs a connection, not a replacement.
     const isLost = current === undefined || current.isDown === true;
-    const proposed = isLost
-      ? candidates.find((node) => node.reached && !node.isUnavailable && !taken.has(node.name))
-      : undefined;
+    const usable = candidates.filter((node) => isLost && node.reached && !node.isUnavailable);
+    const proposed =
+      usable.find((node) => !taken.has(node.name)) ?? (isOtherSwarm(input) ? usable[0] : undefined);
     taken.add(proposed?.name);
     const options = candidates.map((node) => ({
       value: node.name,
@@ -42,7 +68,11 @@ export function replacementQuestions(
       answer: `node:${name}`,
       title: `Replacement for node ${name}`,
       options,
-      ...(proposed && { value: proposed.name, action: `Replace ${name} with ${proposed.name}` }),
+      ...(proposed && {
+        value: proposed.name,
+        isDefault: true,
+        action: `Replace ${name} with ${proposed.name}`,
+      }),
     };
   });
 }

@@ -32,6 +32,7 @@ export function splitDataNotices(
       title: `Node for the data of ${name}`,
       options: [{ value: node.name, label: node.name }],
       value: node.name,
+      isDefault: true,
       action: `Restore to ${node.name}`,
     }));
     const words = [
