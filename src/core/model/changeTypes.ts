@@ -49,6 +49,8 @@ export interface ObjectChange {
   group?: string;
   /** The kind of `group`, such as `stack` or `namespace`. A selector of this kind chooses the whole group. */
   groupKind?: string;
+  /** Set if the user has renamed a stack: what the object is called in the backup. The other members are about the clone. */
+  cloneOf?: { id: string; name: string; group: string };
 }
 
 /** The members of a change that stops programs while it is written. The restore starts them again afterwards. */

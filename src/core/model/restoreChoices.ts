@@ -8,7 +8,10 @@ import type { AnyPlan, PlannedChange, PlanLine } from './plan';
  */
 
 /** The members of a change that selectors match. */
-export type Selectable = Pick<ObjectChange, 'id' | 'kind' | 'name' | 'group' | 'groupKind'> &
+export type Selectable = Pick<
+  ObjectChange,
+  'id' | 'kind' | 'name' | 'group' | 'groupKind' | 'cloneOf'
+> &
   Partial<Pick<ResourceChange, 'path' | 'partOf'>>;
 
 /** The selector that names exactly this change: `service:web`, `volume:node1/data`. */
@@ -23,6 +26,10 @@ export function selectorOf({ id, kind: ownKind, name, path }: Selectable) {
  */
 export function selectorMatches(selector: ItemSelector, change: Selectable): boolean {
   if (selector.kind === change.groupKind && selector.name === change.group) return true;
+  if (change.cloneOf !== undefined) {
+    const { cloneOf, ...clone } = change;
+    if (selectorMatches(selector, { ...clone, ...cloneOf })) return true;
+  }
   if (change.path !== undefined) return selectingPaths(change).includes(selectorPath(selector));
   const { name } = selectorOf(change);
   return (
@@ -65,9 +72,11 @@ export function withChangesSelected(
   changes: readonly PlannedChange[],
   chosen: boolean,
 ): RestoreChoices {
-  const ids = new Set(changes.map(({ id }) => id));
+  // The ID in the backup stays valid if a clone gets another name.
+  const savedIds = new Set(changes.map(({ id, cloneOf }) => cloneOf?.id ?? id));
+  const ids = new Set([...savedIds, ...changes.map(({ id }) => id)]);
   const except = (choices.except ?? []).filter((id) => !ids.has(id));
-  if (!chosen) return { ...choices, except: [...except, ...ids] };
+  if (!chosen) return { ...choices, except: [...except, ...savedIds] };
   const { only } = choices;
   const missing = changes.filter((change) => !isChosen({ only }, change)).map(selectorOf);
   return {
@@ -107,6 +116,26 @@ export function withConflictPolicy(
 /** Sets a new name for one change. An empty name removes it. */
 export function withName(choices: RestoreChoices, id: string, name: string): RestoreChoices {
   return { ...choices, rename: withEntry(choices.rename, id, name.trim() || undefined) };
+}
+
+/** Returns a change that stands for a member's stack, to be renamed like an object. A Compose project has none. */
+export function renamableStackOf(
+  member: PlannedChange | undefined,
+  changes: readonly PlannedChange[],
+): ObjectChange | undefined {
+  const { group, groupKind } = member ?? {};
+  const hasServices = changes.some((other) => other.kind === 'service' && other.group === group);
+  if (group === undefined || groupKind !== 'stack' || !hasServices) return undefined;
+  const name =
+    changes.find((other) => other.group === group && other.cloneOf)?.cloneOf?.group ?? group;
+  return {
+    id: `stack/${name}`,
+    kind: 'stack',
+    name,
+    target: group,
+    action: 'create',
+    chosen: true,
+  };
 }
 
 /** Sets the answer to a plan's question. An empty answer removes it. */
@@ -149,6 +178,15 @@ function withEntry<T>(
 const NAME_PATTERN = /^[A-Za-z0-9](?:[A-Za-z0-9_.-]*[A-Za-z0-9])?$/;
 const MAX_NAME_LENGTH = 63;
 
+/** Returns why something can't get this name, whatever else exists. */
+export function newNameProblem(saved: string, name: string): string | undefined {
+  if (name.length > MAX_NAME_LENGTH) return `A name has at most ${MAX_NAME_LENGTH} characters.`;
+  if (!NAME_PATTERN.test(name)) {
+    return 'A name has letters, digits, "_", "." and "-", and begins and ends with a letter or digit.';
+  }
+  return name === saved ? 'This is the name in the backup; choose another one.' : undefined;
+}
+
 /** Returns why a new name is invalid. An empty name is valid, and means no rename. */
 export function nameProblem(
   changes: readonly PlannedChange[],
@@ -157,11 +195,8 @@ export function nameProblem(
 ): string | undefined {
   const text = name.trim();
   if (text === '') return undefined;
-  if (text.length > MAX_NAME_LENGTH) return `A name has at most ${MAX_NAME_LENGTH} characters.`;
-  if (!NAME_PATTERN.test(text)) {
-    return 'A name has letters, digits, "_", "." and "-", and begins and ends with a letter or digit.';
-  }
-  if (text === change.name) return 'This is the name in the backup; choose another one.';
+  const problem = newNameProblem(change.name, text);
+  if (problem !== undefined) return problem;
   const duplicate = changes.find(
     (other) =>
       other.id !== change.id &&

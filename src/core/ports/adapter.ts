@@ -173,6 +173,8 @@ export interface ItemisedRequest {
 
 /** A restore whose source is resolved. It changes nothing until its plan is applied. */
 export interface OpenedRestore {
+  /** The request's `content` with the IDs of the plan, if a clone has others than the backup. */
+  content?: SnapshotReport;
   /** Reads what these changes need from repositories, so that damage is found before anything is stopped or replaced. */
   verifyData?(changes: readonly PlannedChange[], context: RunContext): Promise<void>;
   plan(context: RunContext): Promise<ItemisedPlan>;

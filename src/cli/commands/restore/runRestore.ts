@@ -205,7 +205,10 @@ async function planAndPrint(
   const { plan: initialPlan, choices } = step
     ? { plan: await planWith(typed), choices: typed }
     : await planWithPaths(typed, planWith, (path, error) => withPathHelp(cli, target, path, error));
-  if (!step) assertChoicesMatchPlan(choices, Object.keys(target.payloads ?? {}), initialPlan);
+  const secretIds = Object.keys(target.payloads ?? {}).map(
+    (id) => initialPlan.changes?.find(({ cloneOf }) => cloneOf?.id === id)?.id ?? id,
+  );
+  if (!step) assertChoicesMatchPlan(choices, secretIds, initialPlan);
   // The restore that a step continues has decided its conflicts.
   const decided: RestoreChoices = step ? { conflict: 'skip', ...choices } : choices;
   const plan =

@@ -45,7 +45,9 @@ export function comparableNetworks(
   live: Definition,
   all: readonly Definition[],
 ): [Definition, Definition] {
-  if (network.node === undefined) return [network, live];
+  // The networks of a clone have no addresses, so that the swarm chooses them.
+  if (network.node === undefined)
+    return [network, poolsOf(network).length === 0 ? withPools(live, []) : live];
   const fixed = poolsOf(withFixedSubnets(network, all));
   const livePools = poolsOf(live).filter((pool) =>
     fixed.some((one) => isIpv6(one) === isIpv6(pool)),

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { isCancellation } from '../../../core/errors';
+import { coreErrors, isCancellation } from '../../../core/errors';
 import type { ChangeResult } from '../../../core/model/model';
 import type { ItemisedPlan, ItemisedRequest, OpenedRestore, RunContext } from '../../../core/ports';
 import { defined } from '../../../core/util/defined';
@@ -7,8 +7,10 @@ import { cancelledAfter, unknownResults } from '../../shared/objects/outcomes';
 import { withSharePaths } from '../changes/shares';
 import { buildRestoreSource } from '../changes/source';
 import type { DockerConnections } from '../cluster/connections';
-import { openSavedBackup } from '../data/incremental/restore/walkBackup';
+import { openSavedBackup, type SavedBackup } from '../data/incremental/restore/walkBackup';
 import { KeptSelections } from '../data/keptSelections';
+import { withCloneLines } from './clone/cloneLines';
+import { StackClone } from './clone/stackClone';
 import { applyDatabases } from './databases/applyDatabases';
 import { planDatabases, selectsDatabases } from './databases/planDatabases';
 import { applyDumps, planDumps, selectsOnlyDumps } from './dumps/restoreDumps';
@@ -28,7 +30,7 @@ type PlanWithWriter = ItemisedPlan & {
 };
 
 /**
- * Resolves the backup and the selection for the target, with its paths and the folders that the user has moved.
+ * Resolves the backup and the selection for the target, with its paths, and with the folders and the stack that the user has moved or renamed.
  *
  * @throws `core.planChanged` if the backup is not the one that was verified; `docker.*`, `restic.*`
  */
@@ -38,6 +40,39 @@ export async function openRestore(
   context: RunContext,
 ): Promise<OpenedRestore> {
   const backup = await openSavedBackup(given, context);
+  const clone = StackClone.of(backup, given.choices);
+  if (clone === undefined) return resolveRestore(swarm, given, backup, context);
+  const choices = clone.choices(given.choices);
+  const content = clone.backup.report;
+  const request = { ...given, content, choices, payloads: clone.withClonedKeys(given.payloads) };
+  const opened = await resolveRestore(swarm, request, clone.backup, context);
+  const { source } = opened;
+  if (source.manifest.files !== undefined || selectsVolumeFiles(choices.only, source))
+    throw coreErrors.unsupported({
+      message: "Single files can't be restored into a renamed stack.",
+      next: 'Restore the whole volume or folder from a backup that has all its files.',
+    });
+  return {
+    ...opened,
+    content,
+    async plan(planning) {
+      const plan = await opened.plan(planning);
+      const changes = clone.withOrigins(plan.changes);
+      return {
+        choices,
+        ...plan,
+        ...withCloneLines(plan.items, { clone, source, changes, choices }),
+      };
+    },
+  };
+}
+
+async function resolveRestore(
+  swarm: DockerConnections,
+  given: ItemisedRequest,
+  backup: SavedBackup,
+  context: RunContext,
+): Promise<OpenedRestore & Pick<ResolvedRequest, 'source'>> {
   const inBackup = buildRestoreSource(backup.head, given.content, given.choices);
   const [saved, named] = await withTargetPaths(swarm, inBackup, given.choices, context);
   const choices = withSavedFiles(withSharePaths(named, saved), saved);
@@ -46,6 +81,7 @@ export async function openRestore(
   const { only, except, conflicts } = choices;
   const respelled = { ...given.choices, ...defined({ only, except, conflicts }) };
   return {
+    source: request.source,
     verifyData: (changes, verifying) => prepareData(swarm, { ...request, changes }, verifying),
     async plan(planning) {
       await kept.verify();

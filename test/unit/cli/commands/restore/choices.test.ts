@@ -91,6 +91,16 @@ describe('the paths of a restore', () => {
     assert.deepEqual([conflicts?.['kv/other'], conflicts?.['kv/app/db']], ['replace', 'skip']);
   });
 
+  it('are not called missing if they only have no other name', async () => {
+    for (const path of ['kv/app/', 'kv/app/db']) {
+      const flags = ['--yes', '--only', 'kv/app/', '--rename', `${path}=copy`];
+      const { err, code } = await run(restore(...flags), world());
+      assert.equal(code, 2);
+      assert.ok(err.includes(`The backup contains "${path}", but it can't be renamed`), err);
+      assert.doesNotMatch(err, /Did you mean/);
+    }
+  });
+
   it('get a suggestion if they are mistyped, as clusters do', async () => {
     const { err, code } = await run(restore('--yes', '--only', 'kv/apq/bd'), world());
     assert.equal(code, 2);
