@@ -6,6 +6,7 @@ import { ensureCompiler } from '../mocks/redis/modules';
 import { ensureUcpPrograms } from '../mocks/ucp/image';
 import { ensureConsul } from './consul/binary';
 import { DATABASE_IMAGES, databaseImageFile } from './databases/images';
+import { minifluxImageFile } from './databases/miniflux';
 import { ensureApplications, ensureSamples } from './databases/samples';
 import { ensureDebianPackage } from './debian';
 import { ensureEnginePrograms } from './docker/binaries';
@@ -83,6 +84,7 @@ const fromCondaForge: Install[] = [
 
 const databases: Install[] = [
   ...DATABASE_IMAGES.map((name) => () => databaseImageFile(name)),
+  minifluxImageFile,
   ensureSamples,
   ensureApplications,
   ensureContainerRoot,
