@@ -18,6 +18,8 @@ describe('Docker Swarm: a round trip @repeatable', function () {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let at: CliWorkspace;
 
+  const jobStates = () => engine.docker('service', 'ps', '--format={{.CurrentState}}', 'migrate');
+
   before(async () => {
     folder = await temporaryFolder('swarm-round-trip');
     engine = await sharedSwarm('node1');
@@ -25,14 +27,13 @@ describe('Docker Swarm: a round trip @repeatable', function () {
     await writeFile(file, 'listen 80;\n');
     await engine.docker('config', 'create', 'site', file);
     await inVolume(engine, 'data', 'mkdir orders; echo one > orders/first; chmod 640 orders/*');
-    await createService(engine, 'web', [
-      '--config',
-      'site',
-      '--env',
-      'A=b',
-      '--mount',
-      'type=volume,source=data,target=/data',
-    ]);
+    const mount = '--mount=type=volume,source=data,target=/data';
+    const policies = ['--update-order=start-first', '--update-failure-action=rollback'];
+    const job = ['service', 'create', '--detach', '--name=migrate', '--mode=replicated-job', mount];
+    await engine.docker(...job, 'shell:1', 'sh', '-c', 'echo migrated >> /data/migrations');
+    await createService(engine, 'web', ['--config=site', '--env=A=b', mount, ...policies]);
+    const hasFinished = async () => (await jobStates()).startsWith('Complete') || undefined;
+    await waitFor('the job', hasFinished, { timeoutMs: 120_000, everyMs: 50 });
     at = new CliWorkspace(folder.path);
     await at.configure({ prod: { system: 'swarm', host: engine.host } });
   });
@@ -41,7 +42,7 @@ describe('Docker Swarm: a round trip @repeatable', function () {
     await folder.remove();
   });
 
-  it('restores volumes, services and configs as they were', async () => {
+  it('restores volumes, services and configs as they were, and does not run a finished job again', async () => {
     const files = await inVolume(engine, 'data', FILES);
     const spec = await specOf(engine, 'web');
     const configId = async () => (await engine.docker('config', 'ls', '--quiet')).trim();
@@ -50,7 +51,7 @@ describe('Docker Swarm: a round trip @repeatable', function () {
     assert.equal(made.code, 0, made.err);
     const { id } = outputSchemas.create.parse(JSON.parse(made.out)).backup.manifest;
 
-    await engine.docker('service', 'rm', 'web');
+    await engine.docker('service', 'rm', 'web', 'migrate');
     await engine.docker('config', 'rm', 'site');
     const isFree = async () => (await engine.docker('ps', '-aq')) === '' || undefined;
     await waitFor('the task to be gone', isFree, { timeoutMs: 120_000, everyMs: 50 });
@@ -59,6 +60,7 @@ describe('Docker Swarm: a round trip @repeatable', function () {
 
     const restored = await at.run(['restore', id, '--to', 'prod', '--yes']);
     assert.equal(restored.code, 0, `${restored.out}${restored.err}`);
+    assert.equal(await jobStates(), '');
     assert.equal(await inVolume(engine, 'data', FILES), files);
     assert.match(files, /orders\/first regular file 640 0:0 4 \d+[^]*one/);
     // The config was created again, so the service refers to it by a new ID.

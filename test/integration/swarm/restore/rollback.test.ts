@@ -37,7 +37,7 @@ function checkServices(actual: Services, wanted: Services, replaced: Services): 
     job.Mode.ReplicatedJob = { ...job.Mode.ReplicatedJob, TotalCompletions: 0 };
     job.Labels[HELD] = actual[JOB]?.spec.Labels[HELD] ?? 'any value';
   }
-  assert.deepEqual(Object.keys(actual), Object.keys(expected));
+  assert.deepEqual(Object.keys(actual).sort(), Object.keys(expected).sort());
   assert.deepEqual(actual, expected);
 }
 
@@ -150,7 +150,11 @@ for (const [index, imageStore] of (['classic', 'containerd'] as const).entries()
 
       const safety = /restore\s+(\w+)\s+--go-back/.exec(output)?.[1] ?? assert.fail(output);
       assert.ok('news_sweeper' in bad.services);
-      await checkRestore(swarm, bad, () => restore(safety, '--go-back'));
+      // Going back keeps what the restore has created, and names it.
+      const mailer = before.services['news_mailer'] ?? assert.fail();
+      const withMailer = { ...bad, services: { ...bad.services, news_mailer: mailer } };
+      const back = await checkRestore(swarm, withMailer, () => restore(safety, '--go-back'));
+      assert.match(back, /created stay\..*service\/news_mailer/);
     });
   });
 }
