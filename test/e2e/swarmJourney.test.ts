@@ -141,6 +141,22 @@ describe('A person with a Docker swarm @repeatable', function () {
     await workbench.runCommand('View: Close All Editors');
   });
 
+  it('plans a clone of the stack under a name that is typed', async () => {
+    const rename = page().getByRole('button', { name: 'Rename shop…' });
+    await workbench.contextMenu(VIEW, 'before-change', 'Restore…', rename);
+    await rename.click();
+    for (const [keys, name] of [
+      ['stag', 'stag_web'],
+      ['ing', 'staging_web'],
+    ] as const) {
+      await workbench.page.keyboard.type(keys);
+      await page().getByRole('checkbox', { name }).first().waitFor();
+    }
+    await page().getByText('The stack shop is restored as staging').waitFor({ state: 'attached' });
+    await workbench.screenshotsInThemes('swarm-clone');
+    await workbench.runCommand('View: Close All Editors');
+  });
+
   it('plans a restore onto an engine that is in no swarm', async () => {
     const text = await readFile(configuration(), 'utf8');
     const next = { system: 'swarm', host: empty.host };

@@ -40,9 +40,9 @@ export function openConflicts(plan: DecidablePlan, { conflict, conflicts = {} }:
   );
 }
 
-/** Returns the questions of a warning whose proposed option applies only if the user confirms it. */
+/** Returns the questions whose proposed option applies only if the user confirms it. */
 export function proposalsOf({ severity, questions = [] }: PlanLine): PlanQuestion[] {
-  if (severity !== 'warning') return [];
+  if (severity !== 'warning') return questions.filter(({ isDefault }) => isDefault);
   return questions.filter(({ value, options, action }) => value && options && action);
 }
 
@@ -92,6 +92,7 @@ function acceptingCommands(
   );
   for (const line of plan.items.filter(({ severity }) => severity === 'blocker')) {
     const open = (line.questions ?? []).filter(({ answer }) => !decided.answers?.[answer]);
+    if (open.length > 0 && open.every((question) => proposals.includes(question))) continue;
     if (line.asks?.given === false) secrets.push(line.asks.id);
     else if (line.acceptable) codes.add(line.code);
     else if (open.length === 0) return undefined;

@@ -7,9 +7,11 @@ import { promptLine } from './prompt';
 
 type Answers = Readonly<Record<string, string>>;
 
+const SKIP = '-';
+
 /**
- * Prompts for the answers to a plan's blockers, proposals and offers, and plans again after each answer. An empty
- * answer leaves the plan as it would be in a script.
+ * Prompts for the answers to a plan's blockers, proposals and offers, and plans again after each answer. A
+ * skipped question leaves the plan as it would be in a script.
  */
 export async function askPlanQuestions<P extends { items: readonly PlanLine[] }>(
   cli: Cli,
@@ -41,16 +43,21 @@ export async function askPlanQuestions<P extends { items: readonly PlanLine[] }>
 /** Returns undefined if the user skips the question. */
 export async function askPlanQuestion(
   cli: Cli,
-  { line, question: { title, options = [], value } }: OpenQuestion,
+  { line, question: { title, options = [], value, isDefault } }: OpenQuestion,
 ): Promise<string | undefined> {
   const optionLines = options.map((option) => `  ${option.value}: ${option.label}\n`).join('');
   const proposed = value ?? options[0]?.value;
   const example = proposed === undefined ? '' : ` (e.g. ${proposed})`;
   cli.out.clearProgress();
   cli.out.note(`\n${cli.out.sheetText({ notices: planNotices([line]) })}${optionLines}`.trimEnd());
-  const text = await promptLine(cli.terminal, `${title}${example}, or press Enter to skip: `, {
+  const prompt = isDefault
+    ? `${title}, or "${SKIP}" to skip [${value ?? ''}]: `
+    : `${title}${example}, or press Enter to skip: `;
+  const text = await promptLine(cli.terminal, prompt, {
     hidden: false,
     signal: cli.context.signal,
   });
-  return text?.trim() || undefined;
+  const answer = text?.trim();
+  if (isDefault && answer === '') return value;
+  return answer === SKIP ? undefined : answer || undefined;
 }

@@ -8,7 +8,13 @@ import {
   renamesGroup,
 } from '../../core/model/changeGuards';
 import { SAME_DATABASE } from '../../core/model/plan';
-import { isActiveChange, nameProblem, selectorOf, withName } from '../../core/model/restoreChoices';
+import {
+  isActiveChange,
+  nameProblem,
+  renamableStackOf,
+  selectorOf,
+  withName,
+} from '../../core/model/restoreChoices';
 import * as objects from '../../sheets/restoreChanges';
 import type { Change, ChangeStatus } from '../../sheets/restoreChanges';
 import { secretQuestion } from '../../sheets/planLines';
@@ -93,12 +99,16 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
       </button>
     );
   };
-  const groupRows = ({ title, changes: groupChanges }: (typeof groups)[number]) => (
-    <tbody key={title}>
+  const stackOf = ([member]: Change[]) =>
+    view.by === 'group' ? renamableStackOf(member, changes) : undefined;
+  // A stack's title changes while its new name is typed.
+  const groupRows = ({ title, changes: groupChanges }: (typeof groups)[number], stack?: Change) => (
+    <tbody key={stack?.id ?? title}>
       {(view.by === 'kind' || groupKind !== undefined) && (
         <tr class="group">
           <th scope="rowgroup" colSpan={hasSizes ? 4 : 3}>
             <SelectionCheckbox state={state} changes={groupChanges} name={title} />
+            {stack && state.isEditable && <RenameField state={state} change={stack} />}
           </th>
         </tr>
       )}
@@ -169,7 +179,9 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
               <th class="number">Size</th>
             </tr>
           </thead>
-          {groups.filter((group) => group.changes.some((one) => drawn.has(one))).map(groupRows)}
+          {groups
+            .filter((group) => group.changes.some((one) => drawn.has(one)))
+            .map((group) => groupRows(group, stackOf(group.changes)))}
         </table>
       </div>
       {shown.length === 0 && (

@@ -75,7 +75,7 @@ function spaceLines(places: readonly Place[]): PlanLine[] {
 function halfRestoredBackupLine({ leftOut }: Content, changes: readonly PlannedChange[]) {
   const active = changes.filter(isActiveChange);
   const mixed = (leftOut?.halfRestored ?? []).filter((place) =>
-    active.some(({ id }) => `${id}/`.startsWith(`${place}/`)),
+    active.some(({ id, cloneOf }) => `${cloneOf?.id ?? id}/`.startsWith(`${place}/`)),
   );
   return mixed.length > 0 && halfRestoredBlocker(mixed);
 }

@@ -42,7 +42,11 @@ export async function prepareItemisedRestore(
   const opened = await adapter.openRestore(request, context);
 
   // 1. Count the rows that would be lost, and verify the data that will be written.
-  const active = { ...request, changes: changes.filter(isActiveChange) };
+  const active = {
+    ...request,
+    content: opened.content ?? content,
+    changes: changes.filter(isActiveChange),
+  };
   const countRows = async (inner: RunContext) => {
     const counted = await countReplacedRows(deps, active, earlierRows, inner);
     const unplanned = keepsToPlan ? unplannedLosses(plan, counted) : [];
@@ -60,7 +64,7 @@ export async function prepareItemisedRestore(
   // For the comparison, the new changes get the same corrections as those of the confirmed plan. A database that was equal
   // to its backup then still counts as equal.
   const withDatabases = withNewDatabases(newPlan.changes, countedRows);
-  const newChanges = withoutFalseConflicts(withDatabases, content, plan.countedRows);
+  const newChanges = withoutFalseConflicts(withDatabases, active.content, plan.countedRows);
   // If the plan has only created things, it has no safety backup. An object that has appeared since must not be replaced then.
   const isStrict = plan.needsNoSafetyBackup ? true : keepsToPlan;
   const unplannedChanges = checkUnplanned(plan, newChanges, isStrict);

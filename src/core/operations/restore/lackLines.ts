@@ -39,11 +39,14 @@ export function lackLines(
     choices,
   }: Pick<RestorePlan, 'cluster' | 'items' | 'changes' | 'choices'>,
 ): PlanLine[] {
-  const isAll = choices?.only === undefined;
+  const isAll = choices?.only === undefined && !changes.some(({ cloneOf }) => cloneOf);
   const isSelected = (id: string) =>
     choices?.except?.includes(id) !== true &&
     !items.some(({ keeps }) => keeps?.includes(id)) &&
-    (isAll || changes.some((change) => change.chosen && `${id}/`.startsWith(`${change.id}/`)));
+    (isAll ||
+      changes.some(
+        (change) => change.chosen && `${id}/`.startsWith(`${(change.cloneOf ?? change).id}/`),
+      ));
   const missing = (missingObjectsOf(backup) ?? []).filter(isSelected);
   const gaps = (backup.gaps ?? [])
     .filter(({ cause, ids }) => !OTHER_CAUSES.has(cause) && (ids?.some(isSelected) ?? isAll))

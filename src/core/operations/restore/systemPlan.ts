@@ -118,13 +118,13 @@ async function planWhole(
 async function planObjects(
   source: StoredSource,
   deps: ClusterDependencies & { adapter: ItemisedAdapter },
-  { content, listings }: SourceReport,
+  { content: saved, listings }: SourceReport,
   { choices = {}, payloads = {}, known, safetyBackup }: PlanOptions,
   context: RunContext,
 ): Promise<SystemPlan> {
-  const request = { content, choices, payloads };
+  const request = { content: saved, choices, payloads };
   const reusable = readsForNextPlan(known, context);
-  const repositories = content.incremental && (await source.openData?.(deps));
+  const repositories = saved.incremental && (await source.openData?.(deps));
   const opened = await deps.adapter.openRestore(
     {
       ...request,
@@ -136,6 +136,7 @@ async function planObjects(
     },
     context,
   );
+  const { content = saved } = opened;
   const plan = await opened.plan(context);
   const linesAboutData = await dataLines(deps, plan, request);
 

@@ -14,8 +14,9 @@ const MAX_OFFERED_PATHS = 20;
 type Compared = Pick<RestorePlan, 'content' | 'changes' | 'databases' | 'countedRows'>;
 
 export function newerRowLines(plan: Compared, restored: Manifest | undefined): PlanLine[] {
-  // A safety backup may have only the counts of its tables.
-  const hasTables = restored?.origin.kind !== 'safety';
+  // A safety backup may have only the counts of its tables, and no backup has a clone's under their paths.
+  const hasTables =
+    restored?.origin.kind !== 'safety' && !plan.changes?.some(({ cloneOf }) => cloneOf);
   return (plan.databases ?? []).flatMap((server) => [
     ...uncountedLines(plan, server),
     ...(hasTables ? offerLines(plan, server) : []),

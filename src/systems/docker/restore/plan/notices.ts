@@ -24,7 +24,7 @@ import {
   isRenamedNode,
   nodeRemovalText,
 } from '../../changes/targetNode';
-import { replacementQuestions } from './replacementNodes';
+import { missingNodesLine } from './replacementNodes';
 import { processorNotices } from './processorNotices';
 
 /** Reports which nodes replace which, and which are missing. */
@@ -53,14 +53,7 @@ function* nodeNotices(
     );
     if (isNeeded) missing.push(name);
   }
-  if (missing.length > 0) {
-    yield warning(
-      'swarm.nodeMissing',
-      `Missing or not connected: ${shortListText(missing)}`,
-      'Their objects are not restored, unless you choose replacement nodes.',
-      { questions: replacementQuestions(missing, input) },
-    );
-  }
+  if (missing.length > 0) yield missingNodesLine(missing, input, changes);
   if (target.unreached.length > 0) {
     yield warning(
       'swarm.engineUnreached',
@@ -244,7 +237,7 @@ function* serviceNotices(
     yield info(
       'swarm.dynamicPorts',
       'Some services get different ports',
-      `Docker chose the ports, and will choose again: ${shortListText(dynamic.map(({ name }) => name))}.`,
+      `Docker chooses new ports for ${shortListText(dynamic.map(({ name }) => name))}.`,
       { questions: [{ ...question, action: 'Keep the Ports' }] },
     );
   }
