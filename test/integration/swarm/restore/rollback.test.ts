@@ -79,7 +79,7 @@ async function checkRestore(
     return output;
   } catch (error) {
     const lines = events.map((event) => Object.values(event).join(' '));
-    throw new Error(`${String(error)}\n${output}\n${lines.join('\n')}`);
+    throw new Error(`${String(error)}\n${output}\n${lines.join('\n')}`, { cause: error });
   }
 }
 
