@@ -137,6 +137,7 @@ const CRASHES_AND_EMERGENCIES = [
   'swarm/restore/lostWorker',
   'swarm/restore/serviceList',
   'swarm/restore/starts',
+  'swarm/restore/rollback',
   'swarm/restore/clone',
   'cli/waiting',
   'compose/excludeInVolumes',

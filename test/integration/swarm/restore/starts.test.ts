@@ -120,6 +120,46 @@ describe('Docker Swarm: which services a restore starts', function () {
     assert.deepEqual(await runs(), ['good']);
   });
 
+  it('creates a volume again that only a finished job has used', async () => {
+    await create('job', [...DATA, ...MIGRATIONS.job], 'echo job >> /data/runs');
+    await untilFinished('job');
+    const ref = await site.backUp(engine);
+    await wipeEngine(engine);
+    await engine.docker('volume', 'create', '--label', 'release=bad', 'data');
+    await create('job', [...DATA, ...MIGRATIONS.job], 'echo job >> /data/runs');
+    await untilFinished('job');
+
+    assert.deepEqual(problemsIn(await site.restore(ref, engine, { choices: REPLACE })), []);
+    assert.doesNotMatch(await engine.docker('volume', 'inspect', 'data'), /release/);
+    assert.deepEqual(await runs(), ['job']);
+  });
+
+  it('never starts the bad release on the restored data, wherever the restore is cancelled', async () => {
+    const script = `echo $RELEASE >> /data/runs; ${IDLE}`;
+    await create('shop_web', [...STACK, ...DATA, '--env', 'RELEASE=good'], script);
+    await untilRunning(engine, 'shop_web', 1);
+    const ref = await site.backUp(engine);
+    for (const step of ['Restoring service/shop_web', 'Waiting for services']) {
+      await engine.docker('service', 'update', '--detach', '--env-add', 'RELEASE=bad', 'shop_web');
+      await until('the bad release', async () => (await runs()).includes('bad') || undefined);
+      const cancel = new AbortController();
+      const progress = ({ phase }: { phase: string }) => {
+        if (phase.startsWith(step)) cancel.abort();
+      };
+      const given = { choices: REPLACE, signal: cancel.signal, progress };
+      await site.restore(ref, engine, given).catch(() => undefined);
+      assert.ok(cancel.signal.aborted, step);
+      await site.resume(engine);
+
+      const { Mode, TaskTemplate } = await specOf(engine, 'shop_web');
+      const state = JSON.stringify([Mode, TaskTemplate]);
+      assert.match(state, /"Replicas":0|RELEASE=good/, step);
+      assert.ok(!(await runs()).includes('bad'), step);
+      if (state.includes('"Replicas":0')) await site.restore(ref, engine, { choices: REPLACE });
+      await untilRunning(engine, 'shop_web', 1);
+    }
+  });
+
   it('keeps services at zero replicas, also through a later restore of their data', async () => {
     await create('shop_web', [...STACK, ...DATA]);
     await create('shop_mailer', [...STACK, ...DATA]);

@@ -18,6 +18,7 @@ import { lookAtRoot, type Root, volumeRoot } from '../contents/root';
 import { readVolumeIdentity, VolumeRecords } from '../volumes/volumeState';
 import type { ContainerRun } from './containerRun';
 import type { RunState } from './runState';
+import { isFinished } from '../../objects/serviceMode';
 
 /** The time that an engine gets to create a volume. */
 const CREATE_TIMEOUT_MS = 60_000;
@@ -141,7 +142,8 @@ export class TargetVolume {
     if (change.action === 'create') throw this.changedError();
     await this.release();
     await this.containers.removeUsersOf(change);
-    if (stopsOf(change).stops !== undefined)
+    // A finished service is not stopped, but its ended containers have the volume too.
+    if (stopsOf(change).stops !== undefined || run.live.target.definitions.some(isFinished))
       await waitUntilUnused(on, name, { seconds: run.swarm.connection.timeouts.drain, signal });
     await removeHelpersAt(on.engine, name, signal);
     await removeEngineObject(on.engine, 'volume', name);

@@ -151,11 +151,15 @@ export function stoppedForFilesLines(planned: readonly PlannedFiles[]): PlanLine
     ...(stopping?.stopsContainers ?? []),
   ]);
   if (names.length === 0) return [];
+  // Docker keeps only one previous spec, which the stop replaces.
+  const rollback = planned.some(({ stopping }) => stopping?.stops)
+    ? ' Afterwards, "docker service rollback" no longer reverts their last deploy.'
+    : '';
   return [
     warning(
       'swarm.stoppedForFiles',
       `Stopped, and started again: ${listText([...new Set(names)])}`,
-      'They could write to the files that are replaced.',
+      `They could write to the files that are replaced.${rollback}`,
       { stops: [...new Set(names)] },
     ),
   ];
