@@ -48,6 +48,7 @@ import { Lanes, type LaneStep } from './lanes';
 import { withShareNodes } from '../changes/shares';
 import { withPlannedShares } from './places/targetStorage';
 import { ServiceRun } from './apply/serviceRun';
+import { listText } from '../../../text/figures';
 
 /** One run of a restore. */
 class RestoreRun extends RunState {
@@ -237,9 +238,12 @@ class RestoreRun extends RunState {
     const moved = new Set([...this.moved].map((name) => definitionId('service', name)));
     const equal = this.equalAtFirst.filter((id) => !moved.has(id));
     checkApplied(this.comparison, active, equal, results);
-    for (const { change, name } of this.services.released) {
-      if (!notWorking.includes(name))
-        results.appendMessage(change, `The service ${name} was started again.`);
+    const working = this.services.released.filter(({ name }) => !notWorking.includes(name));
+    for (const [change, services] of Map.groupBy(working, (service) => service.change)) {
+      const names = listText(services.map(({ name }) => name));
+      const subject =
+        services.length === 1 ? `The service ${names} was` : `The services ${names} were`;
+      results.appendMessage(change, `${subject} started again.`);
     }
     reportUnnamedMounts(source, active, results);
     reportLostNodes(this.planning, results);

@@ -3,6 +3,8 @@ import type { PlannedChange, RestorePlanItem } from '../../../../core/model/plan
 import { info, warning } from '../../../../core/model/planLines';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import type { LiveVolume, RestoreTarget } from '../../changes/model';
+import { findDefinition } from '../../archive/layout';
+import { isFinished } from '../../objects/serviceMode';
 
 /** Services whose containers a restore replaces: those that it stops, updates or deletes. */
 function replacedServices(changes: readonly PlannedChange[]): string[] {
@@ -38,7 +40,10 @@ export function lostDataNotices(
   if (lost.length === 0) {
     const isDeleted = (service: string) =>
       changes.some(({ id, action }) => id === `service/${service}` && action === 'delete');
-    const restarted = services.filter((service) => !isDeleted(service));
+    const restarted = services.filter(
+      (name) =>
+        !isDeleted(name) && !isFinished(findDefinition(target.definitions, 'service', name)),
+    );
     if (restarted.length === 0) return [];
     return [
       info(
