@@ -59,7 +59,8 @@ describe('A Compose project beside another project, a stopped container and a lo
     {
       selection: ['volume/node1/shop_data'],
       settings: {
-        folders: ['manage', 'folders', 'prod', '--exclude', '*.log'],
+        folders: ['manage', 'folders', 'prod', '--exclude', '/srv/films'],
+        excludeInVolumes: ['manage', 'folders', 'prod', '--exclude', 'volume/node1/shop_data/tmp'],
         databases: ['manage', 'databases', 'prod', '--dump'],
       },
     },

@@ -18,6 +18,7 @@ import { warnOfUnreachedNodes } from '../../init/warnOfUnreachedNodes';
 import { collectValues } from '../../options/restoreChoices';
 import { requireSystem } from '../../secrets';
 import { actionCommand } from '../../terminal/programCall';
+import { listText } from '../../../text/figures';
 
 interface Options {
   include?: string[];
@@ -51,6 +52,7 @@ export async function chooseFolders(
   const folders = mountedFoldersOf(await requireSystem(cli, config));
   if (include.length + exclude.length === 0) return listAndAsk(cli, config, folders);
   await storeFolderChoice(folderCaller(cli), config, folders, { include, exclude });
+  if (exclude.length > 0) cli.out.note(`The next backups leave out ${listText(exclude)}.`);
   return showEffect(cli, config, include);
 }
 
@@ -76,7 +78,10 @@ async function showEffect(
     cli.out.document({ cluster: config.name });
     return;
   }
-  await printFolders(cli, config, found);
+  // A pattern may be meant for volumes alone.
+  if (found.length === 0 && include.length === 0)
+    cli.out.document({ cluster: config.name, folders: [] });
+  else await printFolders(cli, config, found);
   warnOfUndecided(folderCaller(cli).dialog, config, undecidedRows(found));
   const unused = include.filter((path) => !found.some((one) => isAtOrBelow(one.path, path)));
   for (const path of unused) {

@@ -17,9 +17,13 @@ export function newerRowLines(plan: Compared, restored: Manifest | undefined): P
   // A safety backup may have only the counts of its tables, and no backup has a clone's under their paths.
   const hasTables =
     restored?.origin.kind !== 'safety' && !plan.changes?.some(({ cloneOf }) => cloneOf);
+  // Tables alone would not bring back another release.
+  const replacesPrograms = destructiveChanges(plan.changes ?? []).some(
+    ({ kind }) => kind === 'service' || kind === 'container',
+  );
   return (plan.databases ?? []).flatMap((server) => [
     ...uncountedLines(plan, server),
-    ...(hasTables ? offerLines(plan, server) : []),
+    ...(hasTables && !replacesPrograms ? offerLines(plan, server) : []),
   ]);
 }
 

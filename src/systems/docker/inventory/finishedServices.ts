@@ -3,7 +3,7 @@ import type { Definition } from '../archive/layout';
 import { stopperOf, FINISHED_STOPPER } from '../cluster/stoppedServices';
 import type { DockerEngine } from '../engine/engine';
 import { canFinish, FINISHED, isJob, restartConditionOf } from '../objects/serviceMode';
-import { listTasks } from './volumes';
+import { listTasks } from './runningTasks';
 
 const ENDED_STATES = /^(complete|failed|rejected|shutdown|orphaned)$/;
 

@@ -30,6 +30,13 @@ export function containerTasks(
     });
 }
 
+/** Lists the tasks of one or all services, including ended tasks that are still in the swarm's history. */
+export async function listTasks(engine: DockerEngine, signal: AbortSignal, service?: string) {
+  const query = service === undefined ? {} : { filters: { service: [service] } };
+  const request = { purpose: 'list its tasks', signal };
+  return callEngine(engine, (docker) => docker.listTasks(query), request, tasksSchema);
+}
+
 /** A UCP or MKE controller reports a version like `ucp/3.2.5`, and can run commands in containers on all nodes. */
 const UCP_CONTROLLER_VERSION = /^(ucp|mke)\//;
 

@@ -8,7 +8,6 @@ import { moveCommand, replicaMoveSteps } from './moveBack';
 import type { ClusterDefinitions } from './readDefinitions';
 import {
   isLocalFolder,
-  listTasks,
   mountedVolumes,
   mountMatchesVolume,
   parseServices,
@@ -16,6 +15,7 @@ import {
   unreachedNodes,
 } from './volumes';
 import { isWithin } from '../../../core/util/posixPaths';
+import { listTasks } from './runningTasks';
 
 /** Where the services of volumes and folders run, by the IDs of these places. */
 export interface ServiceUses {

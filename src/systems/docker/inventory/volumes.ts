@@ -4,12 +4,13 @@ import type { RunContext } from '../../../core/ports';
 import { textAt, valueAt } from '../../shared/jsonValues';
 import { callEngine } from '../engine/callEngine';
 import type { ReachedEngines } from '../cluster/engines';
-import { serviceSchema, tasksSchema, volumeSchema, type SwarmService } from '../engine/apiSchemas';
+import { serviceSchema, volumeSchema, type SwarmService } from '../engine/apiSchemas';
 import type { DockerEngine } from '../engine/engine';
 import { definitionId, type Definition } from '../archive/layout';
 import type { DockerConnections } from '../cluster/connections';
 import { engineNodeName, type ClusterDefinitions } from './readDefinitions';
 import { retryEach } from '../cluster/volumeRetries';
+import { listTasks } from './runningTasks';
 
 /** Returns the engine that stores a volume. */
 export type EngineOf = (volume: Definition) => DockerEngine;
@@ -108,13 +109,6 @@ export function unreachedNodes(
 ): string[] {
   const reachedIds = new Set(reached.all.map(({ nodeId }) => nodeId));
   return [...nodes].flatMap(([id, name]) => (reachedIds.has(id) ? [] : [name]));
-}
-
-/** Lists the tasks of one or all services, including ended tasks that are still in the swarm's history. */
-export async function listTasks(engine: DockerEngine, signal: AbortSignal, service?: string) {
-  const query = service === undefined ? {} : { filters: { service: [service] } };
-  const request = { purpose: 'list its tasks', signal };
-  return callEngine(engine, (docker) => docker.listTasks(query), request, tasksSchema);
 }
 
 const listSchema = z.array(volumeSchema).nullish();

@@ -5,7 +5,7 @@ import { BLOCKER_CODES, type TargetNode } from '../../changes/model';
 import { isRehearsal } from '../../changes/rehearsal';
 import { serviceStatesSchema } from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
-import { listTasks } from '../../inventory/volumes';
+import { listTasks } from '../../inventory/runningTasks';
 import { keptServices, localMountsOf, type LocalMount } from '../../swarm/restore/localData';
 import { isMatchingService } from '../../swarm/restore/matchingServices';
 import { dataProblem } from '../../swarm/restore/taskProblems';

@@ -9,7 +9,7 @@ import type { ReachedEngines } from '../../cluster/engines';
 import { inspectContainer } from '../../compose/containers/replace';
 import { unlessNotFound } from '../../engine/errors';
 import { containerStateOf } from '../../inventory/heldState';
-import { listTasks } from '../../inventory/volumes';
+import { listTasks } from '../../inventory/runningTasks';
 
 /**
  * How long a program must run if it gives no sign that it works, or has crashed before. A store can read its files for

@@ -13,7 +13,7 @@ import { containerSchema, nodesSchema } from '../../engine/apiSchemas';
 import { isHelperContainer, removeEngineObject } from '../../helperContainers/helperContainers';
 import { PARALLEL_REQUESTS } from '../../helperContainers/pathContainers';
 import { isStatus, unlessNotFound } from '../../engine/errors';
-import { listTasks } from '../../inventory/volumes';
+import { listTasks } from '../../inventory/runningTasks';
 import { poll } from '../../changes/changeTask';
 import { restartService, stopService } from '../../cluster/stoppedServices';
 import { swarmErrors } from '../../errors';

@@ -5,7 +5,7 @@ import { textAt } from '../../../shared/jsonValues';
 import { findDefinition } from '../../archive/layout';
 import type { RestoreSource, TaskTrouble } from '../../changes/model';
 import type { LiveTarget } from '../../changes/target';
-import { listTasks } from '../../inventory/volumes';
+import { listTasks } from '../../inventory/runningTasks';
 import { isFinished, isJob } from '../../objects/serviceMode';
 import { replicasOf } from './localData';
 import { taskTrouble } from './taskTrouble';

@@ -47,6 +47,19 @@ describe('The plan of a whole database server', () => {
     );
   });
 
+  it('offers no table in place of the rollback of a release', () => {
+    const plan = planOf('mysql', { 'shop/items': 1 }, { 'shop/items': 5 });
+    const web = {
+      id: 'service/web',
+      kind: 'service',
+      name: 'web',
+      chosen: true,
+      destructive: true,
+    };
+    const changes = [...(plan.changes ?? []), { ...web, action: 'update' as const }];
+    assert.deepEqual(newerRowLines({ ...plan, changes }, undefined), []);
+  });
+
   it('offers only a dry run for further tables that would be replaced without a question', () => {
     const only = [{ kind: 'dump', name: 'db/mysql/shop/orders' }];
     const args = otherPlanArguments(['restore', 'ID', '--yes'], { conflict: 'replace' }, { only });

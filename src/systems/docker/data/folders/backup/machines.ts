@@ -3,7 +3,7 @@ import { PARALLEL_NODES, type ReachedEngines } from '../../../cluster/engines';
 import type { Definition } from '../../../archive/layout';
 import type { DockerConnections } from '../../../cluster/connections';
 import { engineNodeName, type ClusterDefinitions } from '../../../inventory/readDefinitions';
-import { listTasks } from '../../../inventory/volumes';
+import { listTasks } from '../../../inventory/runningTasks';
 import { findMachinePaths } from '../machine';
 import { pathMountsOf } from '../../../objects/folders/mounts';
 import { PathReader } from '../pathReader';
