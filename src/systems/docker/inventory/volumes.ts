@@ -2,7 +2,6 @@ import * as z from 'zod';
 import { isCancellation, type ClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { textAt, valueAt } from '../../shared/jsonValues';
-import { callEngine } from '../engine/callEngine';
 import type { ReachedEngines } from '../cluster/engines';
 import { serviceSchema, volumeSchema, type SwarmService } from '../engine/apiSchemas';
 import type { DockerEngine } from '../engine/engine';
