@@ -321,7 +321,9 @@ function ChangeRow({ state, change, by, hasOtherNode }: RowProps & { hasOtherNod
         {losesData && !result && (
           <p>
             <Icon name="flame" class="inline bad" />
-            Existing data is lost.
+            {change.kind === 'service'
+              ? 'Its present settings are lost.'
+              : 'Existing data is lost.'}
           </p>
         )}
         {differences.length > 0 && !result && (

@@ -148,8 +148,8 @@ export function stackFromLabels(labels: unknown): string | undefined {
 
 /**
  * The label that identifies a volume created by a restore among volumes of the same name. The engine's creation time
- * cannot do that: it changes whenever a file is added to or deleted from the volume's folder. The label is not part of
- * a definition.
+ * cannot do that: it changes whenever a file is added to or deleted from the volume's folder. On a secret, it has the
+ * ID of the secret whose value it has. The label is not part of a definition.
  */
 export const RESTORED_LABEL = 'cluster-backup.restored';
 

@@ -2,12 +2,11 @@ import { conflictPolicyOf } from '../../../core/model/restoreChoices';
 import { defined } from '../../../core/util/defined';
 import { INCOMPLETE_CODE, refusalText } from '../archive/refusals';
 import type { Definition } from '../archive/layout';
-import { WITHOUT_CONTAINERS } from './rehearsal';
+import { isRehearsal } from './rehearsal';
 import { machinePathOf } from '../objects/folders/folder';
 import { isLeftOutOf } from '../objects/folders/pathRules';
 import {
   acceptsBlocker,
-  answeredYes,
   BLOCKER_CODES,
   cannotRestore,
   decideMissingNode,
@@ -138,7 +137,7 @@ function replacementText({ otherKind }: FolderFacts, place: string, isFile: bool
 
 /** Whether a volume with `o: bind` has its folder inside the folder of a Compose project. Never in a rehearsal. */
 export function isBoundInProject(volume: Definition, { source, choices }: Planning): boolean {
-  if (answeredYes(choices, WITHOUT_CONTAINERS)) return false;
+  if (isRehearsal(choices)) return false;
   const device = bindDeviceOf(volume);
   return source.definitions.some((one) => {
     const folder = one.node === volume.node ? projectFolderOf(one) : undefined;

@@ -5,8 +5,8 @@ import { listAt, objectAt, textAt } from '../../shared/jsonValues';
 import { definitionId, type Definition } from '../archive/layout';
 import { hostnameToKeep } from '../objects/containers/hostname';
 import { foldersMountedBy } from '../objects/folders/mounts';
-import { answeredYes, type PlanInput, type Planning } from './model';
-import { WITHOUT_CONTAINERS } from './rehearsal';
+import { type PlanInput, type Planning } from './model';
+import { isRehearsal } from './rehearsal';
 import { targetNodeFor } from './targetNode';
 
 /* Some programs find their data only under the host name with which they wrote it. */
@@ -29,7 +29,7 @@ export function needsSavedHostname(
 
 /** Warns of each RabbitMQ that gets its data without its name. MongoDB reports that itself after the restore. */
 export function hostnameLines(changes: readonly PlannedChange[], input: PlanInput): PlanLine[] {
-  if (answeredYes(input.choices, WITHOUT_CONTAINERS)) return [];
+  if (isRehearsal(input.choices)) return [];
   const changeOf: ChangeOf = (id) => changes.find((change) => change.id === id);
   return input.source.definitions
     .filter((saved) => isRabbitMq(saved) && getsData(saved, input, changeOf))

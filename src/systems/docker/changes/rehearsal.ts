@@ -6,10 +6,10 @@ import { answeredYes, cannotRestore, BLOCKER_CODES, type Decision } from './mode
  * The answer with which a rehearsal skips containers, their networks and their mounted files. Its containers could reach
  * what the real ones use, and the files would be written on this machine.
  */
-export const WITHOUT_CONTAINERS = 'rehearsal';
+export const REHEARSAL = 'rehearsal';
 
 export function isRehearsal(choices: RestoreChoices): boolean {
-  return answeredYes(choices, WITHOUT_CONTAINERS);
+  return answeredYes(choices, REHEARSAL);
 }
 
 /** Returns the decision for an object that a rehearsal skips, or undefined if it is not skipped. */

@@ -14,8 +14,8 @@ import {
 } from '../archive/layout';
 import { nameMapOf } from '../objects/portable';
 import { isInMemoryVolume } from '../objects/volumeStorage';
-import { answeredYes, type RestoreSource, type SourceContent } from './model';
-import { WITHOUT_CONTAINERS } from './rehearsal';
+import { type RestoreSource, type SourceContent } from './model';
+import { isRehearsal } from './rehearsal';
 import type { RestoreChoices } from '../../../core/model/model';
 
 /** A whole volume or folder must never be replaced with the few files that a safety backup has of it. */
@@ -68,7 +68,7 @@ export function buildRestoreSource(
   for (const content of contents.values())
     if (manifest.mode === 'live' || readLive.includes(content.folder)) content.isReadLive = true;
   // A rehearsal starts its databases elsewhere.
-  const hasServers = !answeredYes(choices, WITHOUT_CONTAINERS);
+  const hasServers = !isRehearsal(choices);
   for (const dump of hasServers ? loadsOf(manifest, facts) : []) {
     const content = contents.get(dump.database.place);
     if (content === undefined) continue;

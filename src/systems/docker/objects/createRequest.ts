@@ -152,6 +152,7 @@ function createBodyOf({ kind, value }: Definition, options: CreateOptions): Json
     }
     case 'secret': {
       const body = pickKeys(spec, 'Name', 'Labels', 'Driver', 'Templating');
+      deleteKey(objectAt(body, 'Labels'), RESTORED_LABEL);
       return options.data === undefined ? body : { ...body, Data: options.data };
     }
     case 'config':

@@ -175,6 +175,7 @@ function portableBody({ kind, node }: Definition, value: JsonObject, names: Name
     case 'secret':
     case 'config': {
       const own = pickKeys(spec, 'Name', 'Labels', 'Templating');
+      deleteKey(objectAt(own, 'Labels'), RESTORED_LABEL);
       const more = pickKeys(spec, kind === 'config' ? 'Data' : 'Driver');
       // `File` has the mode and owner of a file that a Compose project mounts.
       return withoutEmptyValues(

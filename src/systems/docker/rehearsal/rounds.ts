@@ -2,7 +2,7 @@ import type { RestoreChoices } from '../../../core/model/model';
 import type { Contents, RehearsalSystem } from '../../../core/ports';
 import { isObject, type JsonObject, objectAt } from '../../shared/jsonValues';
 import { ON_NODES } from '../objects/portable';
-import { WITHOUT_CONTAINERS } from '../changes/rehearsal';
+import { REHEARSAL } from '../changes/rehearsal';
 import { BLOCKER_CODES } from '../changes/model';
 import { KEEP_UNNAMED } from '../changes/unnamed';
 import { isInMemoryVolume, externalStorageOf } from '../objects/volumeStorage';
@@ -42,7 +42,7 @@ export async function planSingleNodeRounds(
   const answers = {
     ...Object.fromEntries(nodes.map((node) => [`node:${node}`, host])),
     [KEEP_UNNAMED]: 'yes',
-    [WITHOUT_CONTAINERS]: 'yes',
+    [REHEARSAL]: 'yes',
   };
   const volumeRounds: Volume[][] = [[]];
   /** The objects whose definitions must differ in the rehearsal. */

@@ -5,8 +5,7 @@ import type { RunContext } from '../../../core/ports';
 import { conflictPolicyOf, selectorPath } from '../../../core/model/restoreChoices';
 import { type Definition, contentFolders } from '../archive/layout';
 import { type ContentSink, joinSinks, walkSwarmArchive } from '../archive/walkArchive';
-import { answeredYes } from '../changes/model';
-import { WITHOUT_CONTAINERS } from '../changes/rehearsal';
+import { isRehearsal } from '../changes/rehearsal';
 import { FILE_RESTORE_LIMITS } from '../changes/savedEntries';
 import type { DockerConnections } from '../cluster/connections';
 import { ALL_ENTRIES, EntryListings } from '../data/entryListings';
@@ -68,7 +67,7 @@ export async function listFiles(
 function isChosenFolder(definition: Definition, choices: RestoreChoices): boolean {
   const { id, kind, name } = definition;
   if (kind !== 'folder' && bindDeviceOf(definition) === undefined) return false;
-  if (answeredYes(choices, WITHOUT_CONTAINERS) || choices.except?.includes(id)) return false;
+  if (isRehearsal(choices) || choices.except?.includes(id)) return false;
   const selects = (one: ItemSelector) =>
     ['project', 'stack', 'container', 'service'].includes(one.kind) ||
     [id, `${kind}/${name}`].includes(selectorPath(one));

@@ -211,6 +211,11 @@ describe('Docker Swarm: which services a restore starts', function () {
     const task = (await engine.docker('ps', '-q', '--filter', 'name=shop_web')).trim();
     assert.equal(await engine.docker('exec', task, 'cat', '/run/secrets/key'), 'good');
     assert.equal(await isRestored(), true);
+
+    await wipeEngine(engine);
+    await site.restore(ref, cluster, { choices: { only: [{ kind: 'secret', name: 'key' }] } });
+    const { items } = await site.plan(ref, cluster);
+    assert.doesNotMatch(items.map(({ title }) => title).join(), /Created again/);
   });
 
   it('reports it if Swarm reverts the update, and otherwise ends with only the restored tasks', async () => {

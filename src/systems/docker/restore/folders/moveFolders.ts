@@ -7,7 +7,7 @@ import type { Definition } from '../../archive/layout';
 import { machinePathOf } from '../../objects/folders/folder';
 import { normalizedPath } from '../../objects/folders/mounts';
 import { isMountedFile, isPlainPath } from '../../objects/mountedFiles';
-import { answeredYes, type PlanInput, type RestoreSource } from '../../changes/model';
+import { type PlanInput, type RestoreSource } from '../../changes/model';
 import { shortListText } from '../../changes/decideNetwork';
 import {
   bindDeviceOf,
@@ -16,7 +16,7 @@ import {
   PROJECT_FOLDER_LABEL,
   projectFolderOf,
 } from '../../data/folders/write/pathsInUse';
-import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
+import { isRehearsal } from '../../changes/rehearsal';
 import { foldersAsVolumes } from './foldersAsVolumes';
 import { windowsPath } from '../../desktop/folderNames';
 import { isWithin } from '../../../../core/util/posixPaths';
@@ -44,7 +44,7 @@ function movesOf({ answers = {} }: RestoreChoices): Move[] {
 
 /** Returns the backup as if everything at or below the answered paths had been at the new ones. IDs do not change. */
 export function moveFolders(source: RestoreSource, choices: RestoreChoices): RestoreSource {
-  if (answeredYes(choices, WITHOUT_CONTAINERS)) return foldersAsVolumes(source);
+  if (isRehearsal(choices)) return foldersAsVolumes(source);
   const moves = movesOf(choices).filter((one) => problemOf(one, source) === undefined);
   if (moves.length === 0) return source;
   const move: Mover = (path) => {

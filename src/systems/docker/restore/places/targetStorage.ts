@@ -2,8 +2,8 @@ import { isOnShare } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
 import type { RunContext } from '../../../../core/ports';
 import { definitionId } from '../../archive/layout';
-import { answeredYes, type PlanInput, type RestoreSource } from '../../changes/model';
-import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
+import { type PlanInput, type RestoreSource } from '../../changes/model';
+import { isRehearsal } from '../../changes/rehearsal';
 import type { LiveTarget } from '../../changes/target';
 import { backupNodeNames, targetNodeFor } from '../../changes/targetNode';
 import { findStorage } from '../../data/storage/findStorage';
@@ -18,7 +18,7 @@ export async function withTargetStorage(
   context: Pick<RunContext, 'signal' | 'log'>,
 ): Promise<RestoreSource> {
   const nodeCount = Math.max(target.nodes.length, backupNodeNames(source).size);
-  if (nodeCount < 2 || answeredYes(choices, WITHOUT_CONTAINERS)) return source;
+  if (nodeCount < 2 || isRehearsal(choices)) return source;
   const places = source.definitions
     .filter(({ kind }) => kind === 'volume' || kind === 'folder')
     .map((place) => {

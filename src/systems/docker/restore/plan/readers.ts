@@ -67,8 +67,7 @@ function recreatedSecretLines(changes: readonly PlannedChange[], input: PlanInpu
     except: [],
     conflicts: Object.fromEntries(replaced.map(({ id }) => [id, 'replace' as const])),
   };
-  const kept =
-    "The present value is kept, and can't be compared. It may differ from the backup, unless a restore created the secret.";
+  const kept = "The present value is kept, and can't be compared. It may differ from the backup.";
   const title = `Created again since the backup: ${idsText(recreated)}`;
   if (services.length === 0) return [warning('core.afterRestore', title, kept)];
   const advice = `To use the backup's value, replace ${idsText(stored)} together with ${idsText(services)}.`;

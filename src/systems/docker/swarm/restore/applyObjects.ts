@@ -8,8 +8,13 @@ import type { SwarmObjectKind } from '../../engine/dockerode';
 import type { ReachedEngines } from '../../cluster/engines';
 import { EngineStatusError } from '../../engine/errors';
 import { serviceLoginHeaders } from '../../engine/registry';
-import { objectAt, pickKeys, textAt, type JsonObject } from '../../../shared/jsonValues';
-import { type Definition, type DefinitionKind, findDefinition } from '../../archive/layout';
+import { objectAt, omitKeys, pickKeys, textAt, type JsonObject } from '../../../shared/jsonValues';
+import {
+  type Definition,
+  type DefinitionKind,
+  findDefinition,
+  RESTORED_LABEL,
+} from '../../archive/layout';
 import type { DockerConnections } from '../../cluster/connections';
 import { mountMatchesVolume } from '../../inventory/volumes';
 import { nodeBody, swarmSpec } from './decideSwarm';
@@ -19,7 +24,7 @@ import type { LiveTarget } from '../../changes/target';
 import { poll, targetName, type ChangeTask } from '../../changes/changeTask';
 import { buildCreateRequest, type TargetIds, NO_IDS } from '../../objects/createRequest';
 import { targetNodeFor } from '../../changes/targetNode';
-import { specLabels } from '../../objects/labels';
+import { valueIdOf } from './decideSecretOrConfig';
 import { foldersMountedBy } from '../../objects/folders/mounts';
 
 /** For an update that conflicts with another one. */
@@ -86,12 +91,18 @@ export async function applySecretOrConfig(work: ChangeTask): Promise<string> {
     const id = textAt(existing?.value, 'ID') ?? '';
     await updateObject(work, kind, id, `label the ${kind} ${name}`, (now) => ({
       ...objectAt(now, 'Spec'),
-      Labels: { ...specLabels(objectAt(definition.value, 'Spec')) },
+      Labels: {
+        ...omitKeys(objectAt(definition.value, 'Spec', 'Labels'), RESTORED_LABEL),
+        ...pickKeys(objectAt(now, 'Spec', 'Labels'), RESTORED_LABEL),
+      },
     }));
     return 'It has the labels of the backup.';
   }
   const options = secretValue === undefined ? { name } : { name, data: secretValue };
   const { body } = buildCreateRequest(definition, source.names, NO_IDS, options);
+  const valueId = valueIdOf(definition);
+  if (valueId && secretValue !== undefined && secretValue === source.secrets[change.id])
+    body.Labels = { ...objectAt(body, 'Labels'), [RESTORED_LABEL]: valueId };
   const purpose = `create the ${kind} ${name}`;
   await callEngine(
     manager,

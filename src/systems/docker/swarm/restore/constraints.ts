@@ -1,8 +1,8 @@
 import { objectAt, textAt, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import { cloneDefinitionValue } from '../../changes/expectedState';
-import { answeredYes, type Planning, type TargetNode } from '../../changes/model';
-import { WITHOUT_CONTAINERS } from '../../changes/rehearsal';
+import { type Planning, type TargetNode } from '../../changes/model';
+import { isRehearsal } from '../../changes/rehearsal';
 import { backupNodeNames } from '../../changes/targetNode';
 import { CONSTRAINT, meetsConstraint, placementConstraints } from '../../objects/nodeConstraints';
 
@@ -67,8 +67,7 @@ export function matchingNodes(spec: JsonObject, planning: Planning): TargetNode[
 export function withTargetHostName(constraint: string, planning: Planning): string {
   const [, key = '', operator = '', wanted = ''] = CONSTRAINT.exec(constraint) ?? [];
   // A rehearsal runs no task, and compares each service with the backup.
-  if (key.toLowerCase() !== 'node.hostname' || answeredYes(planning.choices, WITHOUT_CONTAINERS))
-    return constraint;
+  if (key.toLowerCase() !== 'node.hostname' || isRehearsal(planning.choices)) return constraint;
   const names = [...backupNodeNames(planning.source)];
   const name = names.find((saved) => saved.toLowerCase() === wanted.toLowerCase()) ?? wanted;
   const node = planning.nodeFor(name);

@@ -1,7 +1,7 @@
 import { defined } from '../../../../core/util/defined';
 import { conflictPolicyOf } from '../../../../core/model/restoreChoices';
 import { textAt } from '../../../shared/jsonValues';
-import type { Definition } from '../../archive/layout';
+import { type Definition, RESTORED_LABEL } from '../../archive/layout';
 import { differencesUnderName } from '../../changes/expectedState';
 import {
   cannotRestore,
@@ -65,7 +65,11 @@ export function decideSecretOrConfig(definition: Definition, planning: Planning)
   return decideCreation(input, { target, reason, differences });
 }
 
-/** A value never changes under one ID. A restore leaves no mark on a secret that it creates. */
+/** A value never changes under one ID. A secret that a restore has created has the ID of its original in a label. */
+export function valueIdOf({ value }: Definition): string | undefined {
+  return textAt(value, 'Spec', 'Labels', RESTORED_LABEL) ?? textAt(value, 'ID');
+}
+
 export function isRecreatedSecret(id: string, { source, target }: PlanInput): boolean {
   if (target.swarmId === undefined || source.manifest.swarm?.id !== target.swarmId) return false;
   const [saved, live] = [source, target].map(({ definitions }) =>
@@ -73,7 +77,7 @@ export function isRecreatedSecret(id: string, { source, target }: PlanInput): bo
   );
   // A secret that a driver provides has no value of its own.
   if (saved?.kind !== 'secret' || textAt(saved.value, 'Spec', 'Driver', 'Name')) return false;
-  return saved.value.ID !== undefined && live !== undefined && saved.value.ID !== live.value.ID;
+  return saved.value.ID !== undefined && live !== undefined && valueIdOf(saved) !== valueIdOf(live);
 }
 
 /** After a restore has given the backup's value a new name, no task may be left to ask about the other value. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { RestoreChoices } from '../../../../../../src/core/model/model';
 import type { RestoreRecord } from '../../../../../../src/core/model/restoreRecord';
 import type { PlanInput } from '../../../../../../src/systems/docker/changes/model';
-import { WITHOUT_CONTAINERS } from '../../../../../../src/systems/docker/changes/rehearsal';
+import { REHEARSAL } from '../../../../../../src/systems/docker/changes/rehearsal';
 import {
   emptyPlanning,
   planObjects,
@@ -152,7 +152,7 @@ describe('the placement of a restored service', () => {
       {
         web: onW1,
         nodes: ['w2'],
-        choices: { answers: { ...W1_TO_W2.answers, [WITHOUT_CONTAINERS]: 'yes' } },
+        choices: { answers: { ...W1_TO_W2.answers, [REHEARSAL]: 'yes' } },
       },
       /nodeLabelGone/,
     ],
