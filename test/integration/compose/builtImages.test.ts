@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
-import { pack } from 'tar-stream';
+import { buildVersion } from '../../programs/docker/buildVersion';
 import { type RunningEngine, startEngine } from '../../programs/docker/engine';
 import { type RunningRegistry, startRegistry } from '../../programs/docker/registry';
-import { httpRequest } from '../../programs/http';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 describe('Images that only the engine has', function () {
@@ -30,27 +28,13 @@ describe('Images that only the engine has', function () {
     await engine.docker('image', 'prune', '--all', '--force');
   }
 
-  /** Builds `app:1` with BuildKit. In the containerd store it adds the provenance, as `docker build` does. */
-  async function build(version: string): Promise<void> {
-    const context = pack();
-    context.entry({ name: 'Dockerfile' }, 'FROM shell:1\nCOPY version /\n');
-    context.entry({ name: 'version' }, version);
-    context.finalize();
-    const args = engine === engines.containerd ? { BUILDKIT_ATTEST_PROVENANCE: 'mode=min' } : {};
-    const query = new URLSearchParams({
-      version: '2',
-      t: 'app:1',
-      buildargs: JSON.stringify(args),
-    });
-    const { status, body } = await httpRequest(`http://engine/build?${query.toString()}`, {
-      socketPath: engine.socket,
-      method: 'POST',
-      body: await buffer(context),
-      timeout: 60_000,
-    });
-    assert.ok(status === 200 && !body.includes('errorDetail'), body.toString());
-  }
-
+  const build = (version: string) =>
+    buildVersion(
+      engine,
+      'app:1',
+      version,
+      engine === engines.containerd ? 'containerd' : 'classic',
+    );
   const start = (name: string, image = 'app:1') =>
     engine.docker('run', '--detach', `--name=${name}`, '--net=none', image, 'sleep', '100000');
   const versionIn = (name: string) => engine.docker('exec', name, 'cat', '/version');

@@ -45,6 +45,7 @@ import type { PauseRules } from '../data/pause/pauseRules';
 import { parseServices, type EngineOf } from '../inventory/volumes';
 import { resolveBackupScope, requestedParts, type BackupPart } from '../inventory/scope';
 import { type StagedGroups, contentOrder, stageGroups, withShortPauses } from './planStages';
+import { withBuilds } from '../images/serviceBuilds';
 import { planServiceParts, type ServiceParts } from './serviceParts';
 import { nodeSchema } from '../engine/apiSchemas';
 import type { DockerConnections } from '../cluster/connections';
@@ -210,7 +211,9 @@ export async function planBackup(
     );
   }
   const definitions = sortDefinitions([
-    ...chosen.definitions.filter((one) => parts.includes('definitions') || read.has(one)),
+    ...chosen.definitions
+      .filter((one) => parts.includes('definitions') || read.has(one))
+      .map((saved) => withBuilds(saved, serviceParts.builds.get(saved.id) ?? [])),
     ...folders.folders,
   ]);
   const builds = leftOutBuildFolders(

@@ -29,6 +29,7 @@ import {
   localImageNotes,
   type ImageLack,
   type LocalImage,
+  type LocalImages,
 } from '../images/localImages';
 import { containerTasks, listRunningTasks, type RunningTask } from '../inventory/runningTasks';
 import type { BackupPart } from '../inventory/scope';
@@ -59,6 +60,7 @@ export interface ServiceParts {
   images: readonly LocalImage[];
   /** The images that are neither in the backup nor known to be in a registry. */
   lackingImages: readonly ImageLack[];
+  builds: LocalImages['builds'];
   manifest: Pick<SwarmManifest, 'secrets' | 'dumps' | 'logs' | 'servers' | 'images'>;
   left: SwarmManifest['left'];
   /** Requested dumps that are configured incorrectly. */
@@ -143,6 +145,7 @@ export async function planServiceParts(
     wantsDumps: parts.includes('dumps'),
     images,
     lackingImages: imageLacks(found, parts.includes('images')),
+    builds: found.builds,
     tasks,
     servers,
     stoppedDumps,

@@ -13,7 +13,7 @@ import type { RestoreRecord } from '../../../core/model/restoreRecord';
 import type { AnswerName } from '../../../core/model/planCodes';
 import type { DatabaseDump, Definition, DefinitionKind, SwarmManifest } from '../archive/layout';
 import type { NameMap } from '../objects/portable';
-import type { ImageLocation, ServiceImageState } from './images/imageLocation';
+import type { BuildLocation, ImageLocation, ServiceImageState } from './images/imageLocation';
 import type { SparseFiles } from '../../../archives/tar/holes';
 import type { Storage } from '../objects/storage';
 
@@ -127,6 +127,8 @@ export interface TargetFacts {
   images: ReadonlyMap<string, ServiceImageState>;
   /** The nodes that get an image of services from the backup, by the image's name. */
   imageLoads?: ReadonlyMap<string, readonly string[]>;
+  /** For services whose tag or tasks have another build than the backup, by their IDs in the backup. */
+  builds?: ReadonlyMap<string, BuildLocation>;
   /** For the selected services that match the backup, by their IDs in the backup. */
   troubles?: ReadonlyMap<string, TaskTrouble>;
   /** How the values of secrets that were created again compare with the backup, by ID, if a task could be asked. */

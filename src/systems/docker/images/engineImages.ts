@@ -92,14 +92,24 @@ const manifestsSchema = z.looseObject({
  * Returns the image of a container. When a tag is built again, the containerd store drops the earlier image, although
  * it runs. An unchanged build has a new ID, but the same manifest for the container's platform.
  */
-export async function inspectImageOf(
+export function inspectImageOf(
   engine: DockerEngine,
   container: unknown,
   signal: AbortSignal,
 ): Promise<EngineImage | undefined> {
-  const own = await inspectImage(engine, textAt(container, 'Image') ?? '', signal);
+  const id = textAt(container, 'Image') ?? '';
   const manifest = textAt(container, 'ImageManifestDescriptor', 'digest');
   const name = textAt(container, 'Config', 'Image') ?? '';
+  return inspectBuild(engine, { id, name, manifest }, signal);
+}
+
+/** As `inspectImageOf`, with what a list of containers shows. */
+export async function inspectBuild(
+  engine: DockerEngine,
+  { id, name, manifest }: { id: string; name: string; manifest: string | undefined },
+  signal: AbortSignal,
+): Promise<EngineImage | undefined> {
+  const own = await inspectImage(engine, id, signal);
   if (own !== undefined || manifest === undefined || !isImageName(name)) return own;
   const request = { query: { manifests: true }, purpose: 'look for an image', signal };
   const tagged = await unlessNotFound(

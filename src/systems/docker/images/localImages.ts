@@ -18,6 +18,8 @@ import {
   usesContainerdStore,
   type EngineImage,
 } from './engineImages';
+import { recordBuilds, type Copy } from './recordBuilds';
+import { buildsOf, tagOf, type Build } from './serviceBuilds';
 import { usedImages, type UsedImage } from './usedImages';
 
 const LOOKUP_CONCURRENCY = 4;
@@ -25,7 +27,7 @@ const LOOKUP_CONCURRENCY = 4;
 /** An image that no registry is known to have. */
 export interface LocalImage {
   name: string;
-  /** For an image of containers, which is saved by its ID. A service's image and a mounted one are saved by name. */
+  /** For an image that is saved by its ID: that of containers, or a build that has lost its tag. */
   id?: string;
   /** Differs from `id` after an unchanged build in the containerd store. */
   idOnEngine?: string;
@@ -47,6 +49,8 @@ export interface LocalImages {
   gone: GoneImage[];
   /** The names of images that no reached engine has, and whose registry could not be asked. */
   unseen: string[];
+  /** What the services with a local tag run, by their IDs. */
+  builds: ReadonlyMap<string, Build[]>;
 }
 
 interface Search {
@@ -57,13 +61,14 @@ interface Search {
   signal: AbortSignal;
 }
 
-interface Copy {
-  node: string;
-  on: NodeEngine;
-  image: EngineImage;
+interface Finding {
+  local?: LocalImage | undefined;
+  /** The builds that services run, although their tag has moved. */
+  untagged?: LocalImage[];
+  builds?: LocalImages['builds'];
+  gone?: GoneImage;
+  unseen?: string;
 }
-
-type Finding = { local?: LocalImage | undefined; gone?: GoneImage; unseen?: string };
 
 /** Finds the images of services and containers that no registry is known to have. */
 export async function findLocalImages(
@@ -74,23 +79,55 @@ export async function findLocalImages(
 ): Promise<LocalImages> {
   const search = { engines, state, signal };
   const findings = await mapConcurrently(usedImages(definitions), LOOKUP_CONCURRENCY, (used) =>
-    used.runs || used.pinned ? findExact(used, search) : findByName(used.name, search),
+    used.runs || used.pinned ? findExact(used, search) : findByName(used.name, definitions, search),
   );
   return {
-    local: withDistinctNames(findings.flatMap(({ local }) => local ?? [])),
+    local: withDistinctNames(
+      findings.flatMap(({ local, untagged = [] }) => (local ? [local, ...untagged] : untagged)),
+    ),
+    builds: new Map(findings.flatMap(({ builds = [] }) => [...builds])),
     gone: findings.flatMap(({ gone }) => gone ?? []),
     unseen: [...new Set(findings.flatMap(({ unseen }) => unseen ?? []))].sort(),
   };
 }
 
 /** For a service without a digest, and for a mount, which get what the name refers to. */
-async function findByName(name: string, search: Search): Promise<Finding> {
+async function findByName(
+  name: string,
+  definitions: readonly Definition[],
+  search: Search,
+): Promise<Finding> {
   const copies = await findCopies(search, (on) => inspectImage(on.engine, name, search.signal));
-  if (copies.length > 0) return { local: await unlessInRegistry(name, copies, [], search) };
+  const services = definitions.filter((definition) => tagOf(definition) === name);
+  if (copies.length > 0) return findBuilds(name, services, copies, search);
   const [on] = search.engines.values();
   const { digest, isAbsent } = on ? await askRegistry(on.engine, name, search.signal) : {};
   if (digest !== undefined) return {};
   return isAbsent ? { gone: { name } } : { unseen: name };
+}
+
+/** If no registry has a tag, its image is saved, and so are the other builds of it that services run. */
+async function findBuilds(
+  name: string,
+  services: readonly Definition[],
+  copies: readonly Copy[],
+  search: Search,
+): Promise<Finding> {
+  const running = new Set(services.flatMap(buildsOf).map(({ Id }) => Id));
+  const runs = ({ image }: Copy) => Number(running.has(image.id));
+  const inOrder = copies.toSorted((a, b) => runs(b) - runs(a));
+  const local = await unlessInRegistry(name, inOrder, [], search);
+  if (local === undefined) return {};
+  const tagged = inOrder.filter(({ node }) => local.nodes.includes(node));
+  const found = await recordBuilds(name, services, tagged, search.engines, search.signal);
+  const untagged = [...found.untagged].map(([id, { node, image }]) => ({
+    ...local,
+    id,
+    idOnEngine: image.id,
+    nodes: [node],
+    bytes: image.bytes,
+  }));
+  return { local, untagged, builds: found.builds, ...(found.isGone && { gone: { name } }) };
 }
 
 /** For a container, and for a service with a digest. If their image is gone, that of their tag is saved instead. */

@@ -35,6 +35,7 @@ import {
 import { asReleased } from './heldState';
 import { isHelperVolume } from '../helperContainers/helperContainers';
 import { isRecordVolume, recordsIn } from './recordVolumes';
+import { withRunningBuilds } from '../images/serviceBuilds';
 import { withFinished } from './finishedServices';
 
 /** Docker creates these networks on every node, and reserves their names (moby `runconfig`, `daemon/network`). */
@@ -154,8 +155,12 @@ export async function readCurrentDefinitions(
       ),
     ];
   });
+  const onNodes = ofNodes.map(({ engine, listed }) => ({
+    node: engineNodeName(engine, nodes),
+    listed,
+  }));
   const definitions = sortDefinitions([
-    ...(shared?.definitions ?? []),
+    ...(shared?.definitions ?? []).map((definition) => withRunningBuilds(definition, onNodes)),
     ...settings.map((value) => toDefinition('network', parseName(value.Name), value, value.Labels)),
     ...local,
     ...dedupeClusterVolumes(volumes),

@@ -38,6 +38,7 @@ import { readTarget, type LiveTarget, ownPortsOf } from '../changes/target';
 import { unnamedVolumesByService } from '../changes/unnamed';
 import { VolumeRecords, compareVolumes } from './volumes/volumeState';
 import { findImages } from '../changes/images/findImages';
+import { locateBuilds } from '../changes/images/locateBuilds';
 import { nodesToLoad } from '../changes/images/nodesToLoad';
 import { findTroubles } from '../swarm/restore/matchingServices';
 import { notWorkingNotices } from './places/notWorkingNotices';
@@ -153,7 +154,8 @@ async function buildPlan(
   const secrets = swarm.connection.secretValues
     ? await compareSecrets(unread, input, live, context)
     : new Map<string, never>();
-  input = { ...input, facts: { ...input.facts, folders, secrets } };
+  const builds = await locateBuilds(unread, source, live, context.signal);
+  input = { ...input, facts: { ...input.facts, folders, secrets, builds } };
   input = withNamedVolumes(input, contents);
   const second = draftObjects({ ...input, facts: { ...input.facts, contents } });
   const definitions = new Map(source.definitions.map((one) => [one.id, one]));
@@ -182,6 +184,7 @@ async function buildPlan(
   const facts = {
     images: new Map([...found, ...loaded.map((name) => [name, 'stored'] as const)]),
     imageLoads,
+    builds,
     troubles,
     secrets,
     containerImages,

@@ -53,9 +53,9 @@ import { listText } from '../../../text/figures';
 /** One run of a restore. */
 class RestoreRun extends RunState {
   private readonly containers = new ContainerRun(this);
-  private readonly services = new ServiceRun(this);
-  private readonly files = new FileRun(this);
   private readonly images = new ImageRun(this);
+  private readonly services = new ServiceRun(this, this.images);
+  private readonly files = new FileRun(this);
   private readonly databases = new DatabaseRun(this);
   private readonly lanes = new Lanes(this.context);
   /** Set when the backup's head has been read. */

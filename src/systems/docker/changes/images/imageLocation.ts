@@ -1,3 +1,5 @@
+import type { Build } from '../../images/serviceBuilds';
+
 /** Where a restore gets an image. */
 export type ImageSource =
   | { from: 'engine' }
@@ -28,3 +30,26 @@ export type ServiceImageState =
   | 'unknown'
   /** A login at its registry is missing or was refused. `engines` says which of them have the image. */
   | { loginAdvice: string; engines: 'all' | 'some' | 'none' };
+
+/** A node on which a service's tag does not give the build of the backup. */
+export interface WrongTag {
+  node: string;
+  /** The ID of the image that has the tag. */
+  current: string | undefined;
+  /** Whether the node has the build of the backup, under another name or none. */
+  hasBuild: boolean;
+}
+
+/** What is known about the build of a service whose tag no registry has. */
+export interface BuildLocation {
+  tag: string;
+  /** The tag is to refer to any of these. Each node may have built its own. */
+  wanted: readonly Build[];
+  /** Set if the backup has such a build. */
+  folder: string | undefined;
+  wrongTags: readonly WrongTag[];
+  /** Whether a task of the existing service runs another build. */
+  runsOther: boolean;
+  /** Whether the tag is to refer to the newer build of another service. */
+  losesBuild: boolean;
+}

@@ -1,4 +1,5 @@
-import { isCancellation, messageOf } from '../../../../core/errors';
+import { coreErrors, isCancellation, messageOf } from '../../../../core/errors';
+import type { PlannedChange } from '../../../../core/model/plan';
 import type { RunContext } from '../../../../core/ports';
 import type { NodeEngine } from '../../cluster/engines';
 import type { DockerEngine } from '../../engine/engine';
@@ -7,13 +8,16 @@ import type { ContentSink } from '../../archive/walkArchive';
 import type { RunState } from './runState';
 import type { PlanInput } from '../../changes/model';
 import { serviceImage } from '../../swarm/restore/decideService';
-import { findImage, inspectImage } from '../../images/engineImages';
+import { decideTag, keptName } from '../../swarm/restore/rebuiltTag';
+import { emptyPlanning } from '../plan/planner';
+import { findBuild, locateBuilds } from '../../changes/images/locateBuilds';
+import { findImage, inspectImage, tagImage } from '../../images/engineImages';
 import { pullImage } from '../../engine/pullImage';
 import { nodesToLoad } from '../../changes/images/nodesToLoad';
 import { mountedImages, recordedImage, type RecordedImage } from '../../images/imageRecord';
 import { loadImage } from '../../images/loadImage';
 import { allowsTag, locateImages, nameToRun } from '../../changes/images/locateImage';
-import type { ImageLocation } from '../../changes/images/imageLocation';
+import type { BuildLocation, ImageLocation } from '../../changes/images/imageLocation';
 import { imageLostError } from '../../changes/images/withEngineImage';
 
 type Input = Pick<PlanInput, 'source' | 'choices'>;
@@ -21,12 +25,20 @@ type Input = Pick<PlanInput, 'source' | 'choices'>;
 /** Brings the images of a restore onto the engines. */
 export class ImageRun {
   private locations = new Map<string, ImageLocation>();
+  private builds = new Map<string, BuildLocation>();
 
   constructor(private readonly run: RunState) {}
 
   /** Pulls the images of containers. Runs before any change, so that a failed pull changes nothing. */
   async pull(): Promise<void> {
     const { run } = this;
+    if (this.definitionsOf('service').length > 0)
+      this.builds = await locateBuilds(
+        run.request.changes,
+        run.source,
+        run.live,
+        run.context.signal,
+      );
     const input = { source: run.source, choices: run.request.choices };
     const containers = this.definitionsOf('container');
     this.locations = await locateImages(containers, (one) => run.engineOf(one), input, run.context);
@@ -44,6 +56,36 @@ export class ImageRun {
     }
   }
 
+  /**
+   * Sets a service's tag to the build of the backup. Call it after the images are loaded.
+   *
+   * @returns whether the service has tasks of another build
+   */
+  async restoreTag(change: PlannedChange, placed: Definition): Promise<boolean> {
+    const { builds } = this;
+    const location = builds.get(change.id);
+    if (location === undefined) return false;
+    const { tag, wanted, runsOther } = location;
+    const { live, context, planning } = this.run;
+    const knowing = emptyPlanning({ ...planning, facts: { ...planning.facts, builds } });
+    const { moves, difference = '' } = decideTag(placed, change.target ?? change.name, knowing);
+    const isPlanned = change.action === 'create' || change.differences?.includes(difference);
+    for (const { node, current } of moves) {
+      if (current !== undefined && !isPlanned) continue;
+      const on = live.engines.get(node);
+      const image = on && (await findBuild(on, wanted, context.signal));
+      if (on === undefined || image === undefined) {
+        throw coreErrors.planChanged({
+          message: `The build of ${tag} that the service ran is not on ${node}.`,
+          next: 'See the log for why it was not loaded, then restore again.',
+        });
+      }
+      if (current) await tagImage(on.engine, current, keptName(tag, current), context.signal);
+      await tagImage(on.engine, image.id, tag, context.signal);
+    }
+    return runsOther;
+  }
+
   /** Returns a sink that loads an image of the backup, if a restored container or service needs it. */
   async openSink(
     folder: string,
@@ -57,6 +99,12 @@ export class ImageRun {
       const needed = source?.from === 'backup' ? source.folder : storedTag;
       return needed === folder ? run.engineOf(container) : [];
     });
+    for (const { id } of this.definitionsOf('service')) {
+      const build = this.builds.get(id);
+      if (build?.folder !== folder) continue;
+      const lacking = build.wrongTags.filter(({ hasBuild }) => !hasBuild);
+      engines.push(...lacking.flatMap(({ node }) => live.engines.get(node) ?? []));
+    }
     engines.push(...forLoads, ...(await this.enginesLackingMount(name)));
     if (this.definitionsOf('service').some((service) => serviceImage(service, request) === name)) {
       const nodes = await nodesToLoad(name, live, context.signal);

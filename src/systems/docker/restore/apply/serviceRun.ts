@@ -9,6 +9,7 @@ import { applyService, deleteService, type ServiceStart } from '../../swarm/rest
 import { managerOf } from '../../swarm/restore/holdServices';
 import { placeService } from '../../swarm/restore/placement';
 import { awaitDatabases, ownerOf, serversIn } from './awaitDatabases';
+import type { ImageRun } from './imageRun';
 import { awaitServices } from './reportTasks';
 import type { RunState } from './runState';
 
@@ -27,7 +28,10 @@ export class ServiceRun {
   readonly released: { change: string; name: string }[] = [];
   private readonly changes: PlannedChange[];
 
-  constructor(private readonly run: RunState) {
+  constructor(
+    private readonly run: RunState,
+    private readonly images: ImageRun,
+  ) {
     this.changes = run.request.changes
       .filter((change) => change.kind === 'service' && isActiveChange(change))
       // A deleted service frees its ports.
@@ -146,9 +150,10 @@ export class ServiceRun {
     const ids = targetIds(source, live, new TargetNames(request.changes), request.choices);
     const wanted = this.startOf(change);
     const later = this.changes.filter((other) => other !== change && !run.results.has(other.id));
+    const runsOther = await this.images.restoreTag(change, definition);
     return applyService({ ...run.changeTask(change), definition }, ids, {
       start: wanted === 'running' ? start : wanted,
-      isRepeated: isFinished(planning.findLive('service', nameOf(change))),
+      isRepeated: runsOther || isFinished(planning.findLive('service', nameOf(change))),
       yielding: later.map(nameOf),
     });
   }

@@ -30,7 +30,7 @@ export type ServiceStart = 'running' | 'held' | 'finished' | 'stopped';
 
 interface ServiceWrite {
   start: ServiceStart;
-  /** The existing service has finished, so an equal spec would give it no new tasks. */
+  /** It needs new tasks, which an equal spec would not give it: it has finished, or runs another build. */
   isRepeated: boolean;
   /** The names of the services that are written later. They give up the ports that this one needs. */
   yielding: readonly string[];

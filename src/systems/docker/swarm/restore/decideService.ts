@@ -25,6 +25,7 @@ import {
 } from '../../changes/unnamed';
 import { isAbandoned } from './abandonedPlaces';
 import { unmetConstraints } from './constraints';
+import { decideTag } from './rebuiltTag';
 import { getsDataOnReplacement, mayMissData, placeService } from './placement';
 import { halfRestoredBlockers } from '../../compose/projects/halfRestored';
 import { modeText } from '../../objects/serviceMode';
@@ -74,19 +75,23 @@ export function decideService(definition: Definition, planning: Planning): Objec
     if (obstacle !== undefined)
       blockers.push({ code: BLOCKER_CODES.volumeSplit, acceptable: true, reason: obstacle });
     const loginNote = serviceLoginNote(serviceImage(definition, planning), target, planning);
-    const notes = [note, loadNote, loginNote].filter((text) => text !== undefined);
+    const tag = decideTag(placed, target, planning);
+    blockers.push(...tag.blockers);
+    const notes = [note, loadNote, tag.note, loginNote].filter((text) => text !== undefined);
     return createUnlessBlocked(blockers, planning, notes.join(' ') || undefined);
+  };
+  const specDifferences = (live: Definition, isRenamed: boolean) => {
+    const found = rules.differences(live, isRenamed);
+    if (found.length === 0 || placed === unpinned || mayMissData(definition, planning))
+      return found;
+    // A service that stays with its data is not restarted just for a constraint.
+    return serviceRules(unpinned, planning).differences(live, isRenamed).length === 0 ? [] : found;
   };
   const decision = decideByRules(placed, planning, {
     ...rules,
     differences(live, isRenamed) {
-      const found = rules.differences(live, isRenamed);
-      if (found.length === 0 || placed === unpinned || mayMissData(definition, planning))
-        return found;
-      // A service that stays with its data is not restarted just for a constraint.
-      return serviceRules(unpinned, planning).differences(live, isRenamed).length === 0
-        ? []
-        : found;
+      const build = isRenamed ? undefined : decideTag(placed, live.name, planning).difference;
+      return specDifferences(live, isRenamed).concat(build ?? []);
     },
     // Only its constraints change, so that it follows its data.
     isReplacedByDefault: (live) =>

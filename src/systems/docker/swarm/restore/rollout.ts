@@ -56,6 +56,9 @@ export function hasSpecOf(task: unknown, service: unknown): boolean {
     const value = { Spec: { TaskTemplate } };
     return portable({ id: '', kind: 'service', name: '', value }, nameMapOf([]));
   };
+  const forcedOf = (template: unknown) => Number(valueAt(template, 'ForceUpdate') ?? 0);
+  if (forcedOf(valueAt(task, 'Spec')) !== forcedOf(valueAt(service, 'Spec', 'TaskTemplate')))
+    return false;
   const wanted = formOf(valueAt(service, 'Spec', 'TaskTemplate'));
   return differingPaths(wanted, formOf(valueAt(task, 'Spec'))).length === 0;
 }
