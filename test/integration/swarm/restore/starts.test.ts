@@ -120,6 +120,25 @@ describe('Docker Swarm: which services a restore starts', function () {
     assert.deepEqual(await runs(), ['good']);
   });
 
+  it('starts a service that is never restarted, although it has run with that spec before', async () => {
+    const options = [...STACK, ...DATA, ...MIGRATIONS.never, '--env', 'RELEASE=good'];
+    await create('shop_web', options);
+    await create('shop_seed', options, 'echo $RELEASE >> /data/runs');
+    await untilFinished('shop_seed');
+    await untilRunning(engine, 'shop_web', 1);
+    const ref = await site.backUp(engine);
+    for (const name of ['shop_web', 'shop_seed'])
+      await engine.docker('service', 'update', '--detach', '--env-add', 'RELEASE=bad', name);
+    await until('the bad seed', async () => (await runs()).includes('bad') || undefined);
+    await untilFinished('shop_seed');
+
+    const results = await site.restore(ref, engine, { choices: REPLACE });
+    assert.equal(await countRunningTasks(engine, 'shop_web'), 1);
+    assert.deepEqual(await runs(), ['good']);
+    await startAsPrinted(results, 'shop_seed');
+    await until('the second run', async () => (await runs()).length === 2 || undefined);
+  });
+
   it('creates a volume again that only a finished job has used', async () => {
     await create('job', [...DATA, ...MIGRATIONS.job], 'echo job >> /data/runs');
     await untilFinished('job');

@@ -24,6 +24,9 @@ import { RestoreResults } from './results';
 import type { ChangeTask } from '../../changes/changeTask';
 import { stopsOf } from '../../../../core/model/changeGuards';
 import { targetNodeFor } from '../../changes/targetNode';
+import { replacesContainer } from '../../compose/projects/changeKinds';
+import { containerUser } from '../../compose/projects/hold';
+import { stoppedIds } from '../../compose/projects/stops';
 
 /** What all parts of a running restore share. */
 export class RunState {
@@ -123,10 +126,33 @@ export class RunState {
     for (const [id, write] of this.writes) {
       if (!this.isWritten(id) || this.awaitsServices(id)) continue;
       await this.moveServices(id)
+        .then(() => this.retireContainers(id))
         .then(() => write.complete())
         .catch((error: unknown) => this.results.failed(id, messageOf(error)));
       if (this.results.isDone(id)) this.writes.delete(id);
     }
+  }
+
+  /** Runs before a mark ends. After a crash, nothing then starts a container of another release on the restored data. */
+  private async retireContainers(id: string): Promise<void> {
+    const { changes, replacement } = this.request;
+    const { target, engines } = this.live;
+    const stopped = this.active.flatMap((change) =>
+      change.id === id ? stoppedIds(change, this.nodeOf(this.definition(id))) : [],
+    );
+    const replaced = changes.filter(isActiveChange).flatMap((change) => {
+      if (change.action === 'delete') return change.id;
+      if (!replacesContainer(change)) return [];
+      return placeIdOf(this.definition(change.id), change.target, this.planning);
+    });
+    const users = target.definitions.flatMap((live) => {
+      const on = engines.get(live.node ?? '');
+      const isRetired = stopped.includes(live.id) && replaced.includes(live.id);
+      if (live.kind !== 'container' || on === undefined || !isRetired) return [];
+      const user = containerUser(live, on, []);
+      return { ...user, state: { ...user.state, running: false, policy: 'no', retries: 0 } };
+    });
+    await replacement.hold(users);
   }
 
   /** Runs before the mark on a lost node ends, so that no service can start there. */

@@ -1,9 +1,9 @@
 import { stopsOf } from '../../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../../core/model/plan';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
-import { definitionId, findDefinition } from '../../archive/layout';
+import { type Definition, definitionId, findDefinition } from '../../archive/layout';
 import { isKeptStopped, staysFinished } from '../../changes/idlePrograms';
-import { isFinished } from '../../objects/serviceMode';
+import { isFinished, isJob, restartConditionOf } from '../../objects/serviceMode';
 import { serviceDependencies, targetIds, TargetNames } from '../../swarm/restore/applyObjects';
 import { applyService, deleteService, type ServiceStart } from '../../swarm/restore/applyService';
 import { managerOf } from '../../swarm/restore/holdServices';
@@ -14,6 +14,12 @@ import { awaitServices } from './reportTasks';
 import type { RunState } from './runState';
 
 const nameOf = ({ name, target }: PlannedChange) => target ?? name;
+
+/** Swarm starts no task in a slot whose history has an ended one with the same spec. A job runs with each update. */
+function mayHaveEndedTask(saved: Definition, live: Definition | undefined): boolean {
+  const hasEnded = isFinished(saved) || isFinished(live) || restartConditionOf(saved) === 'none';
+  return hasEnded && !isJob(saved);
+}
 
 /**
  * The part of a restore that concerns services:
@@ -153,7 +159,8 @@ export class ServiceRun {
     const runsOther = await this.images.restoreTag(change, definition);
     return applyService({ ...run.changeTask(change), definition }, ids, {
       start: wanted === 'running' ? start : wanted,
-      isRepeated: runsOther || isFinished(planning.findLive('service', nameOf(change))),
+      isRepeated:
+        runsOther || mayHaveEndedTask(definition, planning.findLive('service', nameOf(change))),
       yielding: later.map(nameOf),
     });
   }

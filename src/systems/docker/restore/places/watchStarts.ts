@@ -190,16 +190,18 @@ function observeContainer(container: unknown): Observation {
     const isCheckedEarly = hasEarlyCheck(valueAt(container, 'Config'));
     return { state: 'running', start, failure, health, failedCheck, isCheckedEarly };
   }
-  if (!ExitCode) return { state: 'idle' };
+  // A restart policy also repeats a program that is meant to end, but such a program has no health check.
+  const keepsEnding = Status === 'restarting' && hasCheck(valueAt(container, 'Config'));
+  if (!ExitCode && !keepsEnding) return { state: 'idle' };
   const failure = `It ended with exit code ${Number(ExitCode)}: see its log.`;
   return { state: Status === 'restarting' ? 'waiting' : 'crashed', failure };
 }
 
 function observeTasks(tasks: Awaited<ReturnType<typeof listTasks>>): Observation {
-  const failed = tasks.find(({ Status }) => Status?.State === 'failed');
+  const failed = tasks.find(hasFailed);
   const failure =
     failed &&
-    `A task has failed (${textAt(failed, 'Status', 'Err') ?? 'no reason given'}): see its log.`;
+    `A task has failed (${textAt(failed, 'Status', 'Err') ?? 'it has ended'}): see its log.`;
   // A task that is rejected or has completed is replaced again and again, without any crash.
   const hasEnded = tasks.some(({ Status }) => /^(rejected|complete)$/.test(Status?.State ?? ''));
   const isDue = tasks.some(({ DesiredState }) => DesiredState === 'running');
@@ -236,7 +238,19 @@ function hasEarlyCheck(settings: unknown): boolean {
 
 /** A task does not show the check of its image. */
 function hasPassedCheck(task: unknown): boolean {
-  const [form] = listAt(task, 'Spec', 'ContainerSpec', 'Healthcheck', 'Test');
   const isRunning = textAt(task, 'Status', 'State') === 'running';
-  return isRunning && (form === 'CMD' || form === 'CMD-SHELL');
+  return isRunning && hasCheck(valueAt(task, 'Spec', 'ContainerSpec'));
+}
+
+function hasCheck(settings: unknown): boolean {
+  const [form] = listAt(settings, 'Healthcheck', 'Test');
+  return form === 'CMD' || form === 'CMD-SHELL';
+}
+
+/** A task with a health check that is always restarted is not meant to end, whatever its exit code. */
+function hasFailed(task: unknown): boolean {
+  const state = textAt(task, 'Status', 'State');
+  const restarts = (textAt(task, 'Spec', 'RestartPolicy', 'Condition') ?? 'any') === 'any';
+  const isServer = restarts && hasCheck(valueAt(task, 'Spec', 'ContainerSpec'));
+  return state === 'failed' || (state === 'complete' && isServer);
 }

@@ -155,7 +155,7 @@ export function restorePlanNotices(
     ...versionNotices(input),
     ...processorNotices(input, active),
     ...nodeNotices(input, changes),
-    ...leftOutNotices(input),
+    ...leftOutNotices(input, changes),
     ...suggestDumps(input.source, changes),
     ...secretNotices(changes),
     ...projectFileNotices(input, changes),
@@ -193,8 +193,16 @@ function* versionNotices({ source, target }: PlanInput): Iterable<RestorePlanIte
   );
 }
 
-function* leftOutNotices({ source }: PlanInput): Iterable<RestorePlanItem> {
-  const { left } = source.manifest;
+function* leftOutNotices(
+  { source }: PlanInput,
+  changes: readonly PlannedChange[],
+): Iterable<RestorePlanItem> {
+  const isUnneeded = ({ chosen, kind, action }: PlannedChange) =>
+    !chosen || (kind === 'secret' && action === 'leave');
+  const unneeded = new Set(changes.filter(isUnneeded).map(({ id }) => id));
+  const left = source.manifest.left.filter(
+    ({ kind, node, name }) => !unneeded.has([kind, node, name].filter(Boolean).join('/')),
+  );
   if (left.length === 0) return;
   const lines = left.map(({ kind, name, node, message }) => {
     const where = node === undefined ? '' : ` on ${node}`;
@@ -203,7 +211,7 @@ function* leftOutNotices({ source }: PlanInput): Iterable<RestorePlanItem> {
   yield (left.some(({ reason }) => reason !== 'notChosen') ? warning : info)(
     'swarm.left',
     `The backup does not contain the whole cluster (missing: ${left.length})`,
-    lines.join('; '),
+    lines.join(' '),
   );
 }
 

@@ -30,7 +30,7 @@ export type ServiceStart = 'running' | 'held' | 'finished' | 'stopped';
 
 interface ServiceWrite {
   start: ServiceStart;
-  /** It needs new tasks, which an equal spec would not give it: it has finished, or runs another build. */
+  /** No earlier task may count for its spec: one has finished, or runs another build. */
   isRepeated: boolean;
   /** The names of the services that are written later. They give up the ports that this one needs. */
   yielding: readonly string[];
@@ -68,7 +68,7 @@ export async function applyService(
   const id = textAt(findDefinition(live.target.definitions, 'service', name)?.value, 'ID') ?? '';
   await whenPortsAreFree(() =>
     updateObject(work, 'service', id, `update the service ${name}`, (now) =>
-      isRepeated && start === 'running' ? forced(spec, now) : spec,
+      isRepeated ? forced(spec, now) : spec,
     ),
   );
   return `Updated.${note}`;

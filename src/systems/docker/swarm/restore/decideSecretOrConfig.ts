@@ -1,6 +1,6 @@
 import { defined } from '../../../../core/util/defined';
 import { conflictPolicyOf } from '../../../../core/model/restoreChoices';
-import { textAt } from '../../../shared/jsonValues';
+import { listAt, textAt } from '../../../shared/jsonValues';
 import { type Definition, RESTORED_LABEL } from '../../archive/layout';
 import { differencesUnderName } from '../../changes/expectedState';
 import {
@@ -24,7 +24,13 @@ export function decideSecretOrConfig(definition: Definition, planning: Planning)
   const live = planning.findLive(kind, name);
   const input = secretInputOf(definition, planning);
   const explicit = planning.choices.rename?.[id];
-  if (live === undefined && explicit === undefined) return decideCreation(input);
+  if (live === undefined && explicit === undefined) {
+    const creation = decideCreation(input);
+    if (creation.code !== BLOCKER_CODES.payloadMissing || !isLeftover(definition, planning))
+      return creation;
+    const reason = 'No service uses it, and the backup lacks its value. So it is not created.';
+    return { action: 'leave', reason, ...defined({ asks: input.asks }) };
+  }
   const differences = [
     ...(live === undefined ? [] : differencesUnderName(definition, name, live, planning)),
     ...(hasOtherValue(definition, planning) ? ['Data'] : []),
@@ -63,6 +69,18 @@ export function decideSecretOrConfig(definition: Definition, planning: Planning)
     return cannotRestore(BLOCKER_CODES.nameTaken, `The name ${target} is taken.`);
   }
   return decideCreation(input, { target, reason, differences });
+}
+
+/** Whether a secret is selected only with its stack, which works without it. A rotation leaves such secrets. */
+function isLeftover({ name, stack }: Definition, { choices, source }: Planning): boolean {
+  const selects = (kind: string, selected: string | undefined) =>
+    choices.only?.some((selector) => selector.kind === kind && selector.name === selected) === true;
+  const isUsed = source.definitions.some(({ value }) =>
+    listAt(value, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Secrets').some(
+      (secret) => textAt(secret, 'SecretName') === name,
+    ),
+  );
+  return selects('stack', stack) && !selects('secret', name) && !isUsed;
 }
 
 /** A value never changes under one ID. A secret that a restore has created has the ID of its original in a label. */
@@ -145,7 +163,6 @@ function decideCreation(
     const reason = asks.stored === true ? { reason: 'Restored with its value.' } : {};
     return { action: 'create', ...reason, ...more, asks };
   }
-  const reason =
-    'Docker never reveals the value of a secret, so it is not in the backup. Enter it here.';
+  const reason = 'The backup lacks its value, so you have to supply it.';
   return { ...more, ...cannotRestore(BLOCKER_CODES.payloadMissing, reason), asks };
 }

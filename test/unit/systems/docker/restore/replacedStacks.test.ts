@@ -6,6 +6,7 @@ import { finishedNotices } from '../../../../../src/systems/docker/restore/plan/
 import { emptyPlanning } from '../../../../../src/systems/docker/restore/plan/planner';
 import {
   planOf,
+  secret,
   service,
   sourceWith,
   targetWith,
@@ -82,6 +83,13 @@ describe('the plan that rolls a stack back', () => {
     assert.deepEqual(plan(ROLLBACK)[ROWS]?.stops, stopped);
     const only = [{ kind: 'volume', name: 'shop_rows' }];
     assert.deepEqual(plan({ conflict: 'replace', only })[ROWS]?.stops, ['shop_db']);
+  });
+
+  it('needs no value for a secret of the stack that no service uses', () => {
+    const source = sourceWith({ secrets: [secret('shop_old', labelsOf('shop'))], services: [db] });
+    const actionWith = (choices: RestoreChoices) =>
+      plan(choices, source)['secret/shop_old']?.action;
+    assert.deepEqual([actionWith(ROLLBACK), actionWith({})], ['leave', 'cannot']);
   });
 
   it('saves the deleted service in the safety backup', () => {
