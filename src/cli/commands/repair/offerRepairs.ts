@@ -111,7 +111,11 @@ async function findingsOf(cli: Cli, report: ClusterReport): Promise<Findings> {
   const { config } = report;
   const { name } = config;
   const problems = await problemsOf(cli, report);
-  const recovery = await pendingRecovery(cli, report);
+  // The programs of an unfinished restore may still be starting, which is no reason to recover a healthy cluster.
+  const isOnlyUnfinished =
+    report.document.status?.health === 'healthy' &&
+    problems.some(({ code }) => code === 'unfinishedRestore');
+  const recovery = isOnlyUnfinished ? undefined : await pendingRecovery(cli, report);
   const recovering = recovery && {
     code: 'health',
     text: recovery.summary,

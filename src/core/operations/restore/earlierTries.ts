@@ -54,6 +54,7 @@ function covers(
   // The marks in the cluster say what is left of the data.
   const dealtWith = new Set([
     ...restored.map(({ id }) => id),
+    ...(details.deletions ?? []).filter((id) => !changes.some((change) => change.id === id)),
     ...(hasMarkedData === true || state === 'inCluster' ? details.dataChanges : []),
   ]);
   return details.objects.every((id) => dealtWith.has(id));

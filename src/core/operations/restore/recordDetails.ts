@@ -33,6 +33,8 @@ const detailsSchema = z.object({
   objects: z.array(z.string()),
   /** Those that write volumes, folders, claims or dumps. */
   dataChanges: z.array(z.string()),
+  /** Those that delete an object. Once it is gone, no plan has them. */
+  deletions: z.array(z.string()).optional(),
   finish: choicesSchema.optional(),
   /** Goes back from all that it was to write. Absent if a later try needs its own safety backup. */
   revertAll: revertSchema.optional(),

@@ -3,7 +3,7 @@ import { resumeAdvice } from '../../backups/halfRestored';
 import { type ErrorInfo, messageOf, rewordError, toErrorInfo } from '../../errors';
 import { needsWayOut } from '../../model/needsWayOut';
 import type { ListedRestore, RecordedRestore } from '../../model/recordedRestore';
-import { isActiveChange } from '../../model/restoreChoices';
+import { chosenWith, isActiveChange } from '../../model/restoreChoices';
 import { withoutValues } from '../../model/storedPlan';
 import type { ClusterDependencies, RunContext } from '../../ports';
 import { defined } from '../../util/defined';
@@ -39,6 +39,7 @@ export class RecordedRun {
     this.#details = {
       objects: objects ?? [],
       dataChanges,
+      deletions: chosenWith(plan, 'delete').map((change) => change.id),
       ...defined({ revert, revertAll: savesWhileWriting ? undefined : revert }),
       ...(finish && { finish, shown: { plan: withoutValues(plan) } }),
     };

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import type { ChangeResult, RestoreChoices } from '../../../../src/core/model/model';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
@@ -6,6 +7,7 @@ import { engineRequest } from '../../../support/swarm/engineApi';
 import { countRunningTasks, inVolume, specOf, untilRunning } from '../support/adapterFixture';
 import { sharedSwarm } from '../support/sharedSwarm';
 import { changeOf, SwarmFixture, wipeEngine } from '../support/swarmFixture';
+import { CliWorkspace } from '../../cli/support/cliWorkspace';
 
 const REPLACE: RestoreChoices = { conflict: 'replace' };
 const STACK = ['--label', 'com.docker.stack.namespace=shop'];
@@ -177,6 +179,49 @@ describe('Docker Swarm: which services a restore starts', function () {
       if (state.includes('"Replicas":0')) await site.restore(ref, engine, { choices: REPLACE });
       await untilRunning(engine, 'shop_web', 1);
     }
+  });
+
+  it('finishes a rollback that was killed after a deletion, and goes back to the state before it', async () => {
+    const cli = new CliWorkspace(join(site.folder, 'killed'));
+    const run = async (line: string, exitCode = 0) => {
+      const { code, out, err } = await cli.run(line.split(' '));
+      assert.equal(code, exitCode, out + err);
+      return out + err;
+    };
+    const services = () => engine.docker('service', 'ls', '--format', '{{.Name}}');
+    await cli.configure({ prod: { system: 'swarm', host: engine.host } });
+    const slowCheck = ['--health-cmd', 'true', '--health-interval', '3s'];
+    await create('shop_web', [...STACK, ...DATA, ...slowCheck]);
+    await create('shop_mailer', STACK);
+    await untilRunning(engine, 'shop_web', 1);
+    await inVolume(engine, 'data', 'echo good > runs');
+    await run('backup prod --no-part images --quiet', 0);
+    await engine.docker(
+      'service',
+      'update',
+      '--detach',
+      '--label-add',
+      'release=bad',
+      'shop_mailer',
+    );
+    await create('shop_sweeper', STACK);
+    await inVolume(engine, 'data', 'echo bad > runs');
+
+    const { child, result } = cli.start('restore prod --conflict replace --yes'.split(' '));
+    await until('the new task', async () => {
+      const isStarting = (await statesOf('shop_web')).includes('starting');
+      return (isStarting && !(await services()).includes('sweeper')) || undefined;
+    });
+    child.kill('SIGKILL');
+    await result;
+    assert.doesNotMatch(await run('repair prod', 4), /forceNewCluster|sweeper/);
+    await engine.docker('service', 'rm', 'shop_mailer');
+    const finished = await run('repair prod --finish --yes');
+
+    const [goBack = ''] = /restore \w+ --go-back/.exec(finished) ?? [];
+    await run(`${goBack} --yes`);
+    assert.deepEqual(await runs(), ['bad']);
+    assert.match(await services(), /shop_sweeper/);
   });
 
   it('keeps services at zero replicas, also through a later restore of their data', async () => {

@@ -164,6 +164,7 @@ export class ContainerRun {
     await this.run.request.replacement.hold([containerUser(container, on, [])]);
     const id = textAt(value, 'Id') ?? name;
     await removeEngineObject(on.engine, 'container', id, { force: true, v: false });
+    await this.run.request.replacement.forget(container.id);
   }
 
   private noteStopped(users: readonly PlaceUser[]): void {

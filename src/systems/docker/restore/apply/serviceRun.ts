@@ -150,6 +150,7 @@ export class ServiceRun {
     if (change.action === 'delete') {
       const added = findDefinition(live.target.definitions, 'service', change.name);
       if (added !== undefined) await deleteService(managerOf(live.reached), added, context.signal);
+      await request.replacement.forget(change.id);
       return 'Deleted, because it is not in the backup.';
     }
     const definition = placeService(run.definition(change.id), planning).placed;
