@@ -57,7 +57,8 @@ describe('The values of secrets, dumps and images @repeatable', function () {
       'cluster-backup.dump.broken=echo half; exit 3',
     ]);
     await createService(engine, 'web', ['--secret', 'password']);
-    const job = ['--detach', '--no-resolve-image', '--mode', 'replicated-job', 'shell:1', 'true'];
+    // Without --detach, docker waits until the job has finished.
+    const job = ['--quiet', '--no-resolve-image', '--mode', 'replicated-job', 'shell:1', 'true'];
     await engine.docker('service', 'create', '--name', 'migrate', ...job);
     at = new CliWorkspace(join(folder.path, 'work'));
     await at.configure({
