@@ -74,6 +74,8 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   // ssh
   'Back up a small project over ssh': 1.7,
   'Restore a small project over ssh': 2.4,
+  // stackRollback
+  'Roll back a stack, with its safety backup': 2.75,
   // verdicts
   'The verdicts of 50 clusters with 200 backups each in the editor': 3,
 };
