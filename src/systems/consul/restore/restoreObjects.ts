@@ -16,7 +16,7 @@ import type {
 } from '../../../core/ports';
 import { counted } from '../../../text/figures';
 import { changeAt, impossibleChange, plannedChange } from '../../shared/objects/changes';
-import { carryOut, type ObjectStep } from '../../shared/objects/steps';
+import { carryOut, type ObjectStep, stepByStep } from '../../shared/objects/steps';
 import { differingSettings } from './setFields';
 import { failureOf, outcomeOf } from '../../shared/objects/outcomes';
 import { Selection, walkObjects } from '../../shared/objects/selection';
@@ -83,7 +83,7 @@ export class ObjectRestore implements OpenedRestore {
             'Assign the policy to its tokens and roles again.',
           ),
       ),
-      apply: (_, applying) => carryOut(steps, applying),
+      apply: (_, applying) => carryOut([stepByStep(steps)], applying),
     };
   }
 

@@ -13,7 +13,7 @@ import { readKeys } from '../database/keyReader';
 import { type KeyValue, pathOfKey } from '../database/keyValue';
 import { compareCodeUnits } from '../../shared/jsonValues';
 import { type ComparedObject, impossibleChange, plannedChange } from '../../shared/objects/changes';
-import { carryOut, type ObjectStep } from '../../shared/objects/steps';
+import { carryOut, type ObjectStep, stepByStep } from '../../shared/objects/steps';
 import { Selection } from '../../shared/objects/selection';
 import type { EtcdCluster } from '../api/cluster';
 import { alarmText, findWriteProblem } from '../status';
@@ -57,7 +57,11 @@ export async function planKeys(
     async apply(_, context) {
       // It fails if the backup is no longer the planned one.
       await finished((await open('verified')).resume());
-      return withWriteProblem(await carryOut(steps, context), cluster, context.signal);
+      return withWriteProblem(
+        await carryOut([stepByStep(steps)], context),
+        cluster,
+        context.signal,
+      );
     },
   };
 }

@@ -5,7 +5,7 @@ import { info } from '../../../core/model/planLines';
 import type { ItemisedPlan, ItemisedRequest, ObjectVisitor, RunContext } from '../../../core/ports';
 import { isActiveChange, REPLACE_BY_DEFAULT } from '../../../core/model/restoreChoices';
 import { changeAt, impossibleChange, plannedChange } from '../../shared/objects/changes';
-import { carryOut, type ObjectStep } from '../../shared/objects/steps';
+import { carryOut, type ObjectStep, stepByStep } from '../../shared/objects/steps';
 import { Selection, walkObjects } from '../../shared/objects/selection';
 import type { NomadClient } from '../api/client';
 import { NomadWalker } from '../contents/walker';
@@ -77,7 +77,7 @@ export async function planObjects(
         "A job's variables are restored only if you select them too.",
       ),
     ],
-    apply: (_, applying) => carryOut(steps, applying),
+    apply: (_, applying) => carryOut([stepByStep(steps)], applying),
   };
 }
 

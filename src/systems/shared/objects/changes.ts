@@ -41,3 +41,13 @@ export function plannedChange(
     ? { ...change, action: 'update', version: String(index), differences, destructive: true }
     : { ...change, action: 'conflict', differences };
 }
+
+/** For an object that a safety backup has recorded as missing. It is `same` if it does not exist. */
+export function plannedDeletion(
+  id: string,
+  live: ComparedObject,
+  choices: RestoreChoices,
+): ObjectChange {
+  const change = plannedChange(id, live, choices);
+  return change.action === 'update' ? { ...change, action: 'delete' } : change;
+}
