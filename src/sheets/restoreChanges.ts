@@ -391,3 +391,16 @@ export function acceptNotices({ changes = [], items }: AnyPlan, choices: Restore
     };
   });
 }
+
+/** Returns a change that stands for a member's group, to be renamed like an object. Only a group with a renamable service has one. */
+export function renamableGroupOf(
+  member: PlannedChange | undefined,
+  changes: readonly PlannedChange[],
+): ObjectChange | undefined {
+  const { group, groupKind: kind } = member ?? {};
+  if (group === undefined || kind === undefined) return undefined;
+  const members = changes.filter((change) => change.group === group);
+  if (!members.some((change) => change.kind === 'service' && isRenamable(change))) return undefined;
+  const name = members.find(({ cloneOf }) => cloneOf)?.cloneOf?.group ?? group;
+  return { id: `${kind}/${name}`, kind, name, target: group, action: 'create', chosen: true };
+}

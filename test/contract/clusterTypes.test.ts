@@ -45,12 +45,6 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/commands/ls/contents.ts': ['consul'],
   'cli/commands/show/inspect.ts': ['consul'],
   'cli/options/restoreChoices.ts': ['stack', 'consul', 'etcd', 'nomad', 'docker'],
-  // The question of a command that only types with stacks offer.
-  'vscode/restore/rollBack.ts': ['stack'],
-  // A plan has no change for a stack, so its new name is offered and checked here.
-  'core/model/restoreChoices.ts': ['stack'],
-  'webview/plan/changes.tsx': ['stack'],
-  'cli/commands/restore/planWithPaths.ts': ['stack'],
   // A command that takes a password.
   'core/masking/shapes.ts': ['docker'],
   // A volume with such a name has data, and not a log that is rotated.

@@ -118,26 +118,6 @@ export function withName(choices: RestoreChoices, id: string, name: string): Res
   return { ...choices, rename: withEntry(choices.rename, id, name.trim() || undefined) };
 }
 
-/** Returns a change that stands for a member's stack, to be renamed like an object. A Compose project has none. */
-export function renamableStackOf(
-  member: PlannedChange | undefined,
-  changes: readonly PlannedChange[],
-): ObjectChange | undefined {
-  const { group, groupKind } = member ?? {};
-  const hasServices = changes.some((other) => other.kind === 'service' && other.group === group);
-  if (group === undefined || groupKind !== 'stack' || !hasServices) return undefined;
-  const name =
-    changes.find((other) => other.group === group && other.cloneOf)?.cloneOf?.group ?? group;
-  return {
-    id: `stack/${name}`,
-    kind: 'stack',
-    name,
-    target: group,
-    action: 'create',
-    chosen: true,
-  };
-}
-
 /** Sets the answer to a plan's question. An empty answer removes it. */
 export function withAnswer(choices: RestoreChoices, answer: string, value: string): RestoreChoices {
   return { ...choices, answers: withEntry(choices.answers, answer, value.trim() || undefined) };

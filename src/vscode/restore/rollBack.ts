@@ -13,7 +13,7 @@ export async function rollBack(
   services: Services,
   argument?: ClusterArgument & { item?: ContentsItem },
 ): Promise<void> {
-  const question = 'Select a stack or project to roll back';
+  const question = 'Select an object to roll back';
   const { entry, item } = await chooseItem(services, argument, rolledBackKinds, question);
   const chosen = await chooseBackup(
     services,

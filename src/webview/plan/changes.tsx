@@ -8,13 +8,7 @@ import {
   renamesGroup,
 } from '../../core/model/changeGuards';
 import { SAME_DATABASE } from '../../core/model/plan';
-import {
-  isActiveChange,
-  nameProblem,
-  renamableStackOf,
-  selectorOf,
-  withName,
-} from '../../core/model/restoreChoices';
+import { isActiveChange, nameProblem, selectorOf, withName } from '../../core/model/restoreChoices';
 import * as objects from '../../sheets/restoreChanges';
 import type { Change, ChangeStatus } from '../../sheets/restoreChanges';
 import { secretQuestion } from '../../sheets/planLines';
@@ -99,16 +93,16 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
       </button>
     );
   };
-  const stackOf = ([member]: Change[]) =>
-    view.by === 'group' ? renamableStackOf(member, changes) : undefined;
-  // A stack's title changes while its new name is typed.
-  const groupRows = ({ title, changes: groupChanges }: (typeof groups)[number], stack?: Change) => (
-    <tbody key={stack?.id ?? title}>
+  const wholeOf = ([member]: Change[]) =>
+    view.by === 'group' ? objects.renamableGroupOf(member, changes) : undefined;
+  // A group's title changes while its new name is typed.
+  const groupRows = ({ title, changes: groupChanges }: (typeof groups)[number], whole?: Change) => (
+    <tbody key={whole?.id ?? title}>
       {(view.by === 'kind' || groupKind !== undefined) && (
         <tr class="group">
           <th scope="rowgroup" colSpan={hasSizes ? 4 : 3}>
             <SelectionCheckbox state={state} changes={groupChanges} name={title} />
-            {stack && state.isEditable && <RenameField state={state} change={stack} />}
+            {whole && state.isEditable && <RenameField state={state} change={whole} />}
           </th>
         </tr>
       )}
@@ -181,7 +175,7 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
           </thead>
           {groups
             .filter((group) => group.changes.some((one) => drawn.has(one)))
-            .map((group) => groupRows(group, stackOf(group.changes)))}
+            .map((group) => groupRows(group, wholeOf(group.changes)))}
         </table>
       </div>
       {shown.length === 0 && (

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isLiveLoad, isRenamable } from '../../../core/model/changeGuards';
+import { isDumpId } from '../../../core/model/dumpId';
 import type { RestoreChoices } from '../../../core/model/model';
 import type { AnyRestorePlan } from '../../../core/model/plan';
 import { isActiveChange } from '../../../core/model/restoreChoices';
@@ -61,7 +62,9 @@ export async function planWithPaths(
 /** As `firstUnknownPath`. The plan of a clone has its objects under their new paths. */
 function unknownPathOf(choices: RestoreChoices, plan: AnyRestorePlan): string | undefined {
   const cloned = new Set(
-    plan.changes?.flatMap(({ cloneOf }) => (cloneOf ? [cloneOf.id, `stack/${cloneOf.group}`] : [])),
+    plan.changes?.flatMap(({ cloneOf, groupKind = '' }) =>
+      cloneOf ? [cloneOf.id, `${groupKind}/${cloneOf.group}`] : [],
+    ),
   );
   const others = Object.entries(choices.rename ?? {}).filter(([path]) => !cloned.has(path));
   return firstUnknownPath({ ...choices, rename: Object.fromEntries(others) }, plan);
@@ -90,19 +93,19 @@ function assertNoGroup(path: string, { changes = [] }: AnyRestorePlan): void {
         : WITHOUT_RENAME,
     });
   }
-  if (path.startsWith('stack/') && changes.some(isLiveLoad))
+  if (!isDumpId(path) && changes.some(isLiveLoad))
     throw cliErrors.unknownItem({
       message: `"${path}" can't be renamed in a restore of tables or databases.`,
-      next: 'To load them into the server of another stack, use --into.',
+      next: 'To load them into another server, use --into.',
     });
 }
 
 /** The plan of a clone lacks the rest of the backup, so "does not contain" could be wrong. */
 function assertNoClone(path: string, { changes = [] }: AnyRestorePlan): void {
-  const stack = changes.find(({ cloneOf }) => cloneOf)?.cloneOf?.group;
-  if (stack === undefined) return;
+  const { cloneOf, groupKind } = changes.find((change) => change.cloneOf && change.groupKind) ?? {};
+  if (cloneOf === undefined || groupKind === undefined) return;
   throw cliErrors.unknownItem({
-    message: `"${path}" is not part of the stack ${stack}, and a renamed stack is restored alone.`,
+    message: `"${path}" is not part of the ${groupKind} ${cloneOf.group}, and a renamed ${groupKind} is restored alone.`,
     next: `Check the path with "${actionCommand('browse')}". Restore other objects separately.`,
   });
 }

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RestoreChoices } from '../../../../../src/core/model/model';
-import {
-  renamableStackOf,
-  withChangesSelected,
-} from '../../../../../src/core/model/restoreChoices';
+import { withChangesSelected } from '../../../../../src/core/model/restoreChoices';
+import { renamableGroupOf } from '../../../../../src/sheets/restoreChanges';
 import { STACK_LABEL, type SwarmManifest } from '../../../../../src/systems/docker/archive/layout';
 import { serviceMounts } from '../../../../../src/systems/docker/changes/unnamed';
 import type { SavedBackup } from '../../../../../src/systems/docker/data/incremental/restore/walkBackup';
@@ -169,7 +167,7 @@ describe('the clone of a stack', () => {
   it('keeps its selection and its name field while the editor changes the name', () => {
     const lists = { services: [web(), service('shop_mailer', { labels: SHOP })] };
     const { changes } = cloneOf(lists);
-    assert.equal(renamableStackOf(changes[0], changes)?.id, 'stack/shop');
+    assert.equal(renamableGroupOf(changes[0], changes)?.id, 'stack/shop');
     const mailer = changes.filter(({ name }) => name === 'staging_mailer');
     const choices = {
       ...withChangesSelected({}, mailer, false),
