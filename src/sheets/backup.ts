@@ -3,7 +3,7 @@ import { isOtherFileCode } from '../core/backups/otherFiles';
 import { notUnderstoodNotice } from '../core/contents/errors';
 import { safetyBackupName } from '../core/backups/safetyName';
 import { locationText } from '../core/copies/copyAddress';
-import { copyStateText } from '../core/operations/copy/copyText';
+import { copyStateText } from './copyState';
 import {
   type BackupFile,
   type Differences,

@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { defined } from '../core/util/defined';
 import { settings } from '../ids';
-import { proxyVariablesFor } from '../host/network/proxy';
+import { proxyVariablesFor } from '../host/network/editorProxy';
 import type { OnMachine } from '../runtime/cluster/clusterEntry';
 import type { Environment } from '../core/util/environment';
 

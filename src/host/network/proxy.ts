@@ -1,10 +1,8 @@
 import { BlockList, isIP } from 'node:net';
 import type { ErrorFactory } from '../../core/errors';
+import { FROM_EDITOR } from './editorProxy';
 import { isLoopback } from './loopback';
 import type { Environment } from '../../core/util/environment';
-
-/** Set if the variables have the values of the editor's settings, so that messages name those. */
-const FROM_EDITOR = 'CLUSTER_BACKUP_EDITOR_PROXY';
 
 /** The points in which tools disagree about HTTPS_PROXY, HTTP_PROXY and NO_PROXY. */
 export interface ProxyRules {
@@ -106,37 +104,6 @@ export function proxyVariables(env: Environment): [name: string, value: string][
   return Object.entries(env).flatMap(([name, value]) =>
     /^(https?|no)_proxy$/i.test(name) && value ? [[name, value]] : [],
   );
-}
-
-/**
- * Returns all variables about proxies as the editor's settings change them, so that restic and rclone follow these too.
- * As in VS Code, its proxy comes before that of the environment. The exceptions of both apply.
- */
-export function proxyVariablesFor(
-  { proxy, noProxy }: { proxy: string; noProxy: readonly string[] },
-  env: Environment,
-): Environment {
-  const inBothSpellings = (
-    name: string,
-    change: (current: string | undefined) => string | undefined,
-  ) => {
-    const [lower, upper] = [env[name], env[name.toUpperCase()]];
-    return {
-      [name]: change(lower || upper) ?? lower,
-      [name.toUpperCase()]: change(upper || lower) ?? upper,
-    };
-  };
-  const address = proxy.trim() || undefined;
-  // For VS Code, .example.com covers example.com too.
-  const exceptions = noProxy.map((entry) => entry.trim().replace(/^\./, '')).join(',');
-  return {
-    ...inBothSpellings('https_proxy', () => address),
-    ...inBothSpellings('http_proxy', () => address),
-    ...inBothSpellings('no_proxy', (current) =>
-      exceptions === '' ? undefined : [current, exceptions].filter(Boolean).join(','),
-    ),
-    [FROM_EDITOR]: address && '1',
-  };
 }
 
 /** Returns the passwords in the variables about proxies, as they are written. */

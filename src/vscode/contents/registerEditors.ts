@@ -1,7 +1,6 @@
 import { posix } from 'node:path';
 import * as vscode from 'vscode';
 import type { HostedDocument } from './hostedPanel';
-import { pageHtml, pageOptions, tabIcon } from '../ui/webviewPage';
 import type { Services } from '../services';
 import type { BackupDocument } from './backupDocument';
 import { pageTargetOf } from '../documents/pageUri';
@@ -46,6 +45,7 @@ function createEditorProvider(
       return document;
     },
     async resolveCustomEditor(document, panel) {
+      const { pageHtml, pageOptions, tabIcon } = await import('../ui/webviewPage');
       const { webview } = panel;
       webview.options = pageOptions(extensionUri);
       panel.iconPath = tabIcon(extensionUri, 'backup');

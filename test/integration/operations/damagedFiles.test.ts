@@ -10,7 +10,7 @@ import { createOperations, type Operations } from '../../../src/runtime/operatio
 import { readSource } from '../../../src/runtime/reading/readSource';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { isStored, isUsableFile } from '../../../src/core/backups/backup';
-import { copyStateText } from '../../../src/core/operations/copy/copyText';
+import { copyStateText } from '../../../src/sheets/copyState';
 import { manifestSchema } from '../../../src/core/model/manifest';
 import type { BackupFile } from '../../../src/core/model/model';
 import { reencryptBackup } from '../../../src/core/operations/encrypt/reencrypt';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { GO_PROXY_RULES, proxyFor, proxyVariablesFor } from '../../../../src/host/network/proxy';
+import { proxyVariablesFor } from '../../../../src/host/network/editorProxy';
+import { GO_PROXY_RULES, proxyFor } from '../../../../src/host/network/proxy';
 import { httpErrors } from '../../../../src/systems/shared/http/httpErrors';
 import type { Environment } from '../../../../src/core/util/environment';
 
