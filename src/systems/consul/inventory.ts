@@ -3,6 +3,7 @@ import type { ClusterBackupError } from '../../core/errors';
 import type { ClusterStatus, Inventory } from '../../core/model/model';
 import { mapLimited } from '../../host/fs/files';
 import { consulErrors } from './errors';
+import { listsPrimaryTokens, readDatacenterRole } from './federation';
 import { type ConsulClient, type ListCount, unlessDenied } from './api/client';
 import { servicesSchema, tokenSelfSchema } from './api/apiSchemas';
 
@@ -133,7 +134,9 @@ export async function countClusterObjects(
   // Enterprise lists cover one namespace, but its snapshots contain all namespaces.
   const isEnterprise = isEnterpriseVersion(version);
   const lists = isEnterprise ? LISTS.filter(({ name }) => name === 'Node') : LISTS;
+  const role = view.aclEnabled ? await readDatacenterRole(client, signal) : undefined;
   for (const { name, path, ...more } of lists) {
+    if (name === 'ACLToken' && listsPrimaryTokens(role)) continue;
     if ('whole' in more && !view.aclEnabled) continue;
     if ('until' in more && isVersionAtLeast(version, ...more.until)) continue;
     const query = { ...anyServer, ...('query' in more && more.query) };

@@ -61,7 +61,9 @@ export function replacing(way: WayOut, places: readonly Place[]): WayOut {
   return { ...way, choices: { ...way.choices, conflicts } };
 }
 
-/** Going back writes the same files and stops the same programs, so it accepts what the restore has accepted about them. */
+const ACCEPTED_AGAIN = /^core\.databaseFiles$|^database\.lostKeys$|\.(primary|ignoredVariables)$/;
+
+/** Going back writes the same files and objects, and stops the same programs, so it accepts what the restore has accepted about them. */
 export function acceptedAgain({ accept = [] }: RestoreChoices = {}): string[] {
-  return accept.filter((code) => code === 'core.databaseFiles' || code === 'database.lostKeys');
+  return accept.filter((code) => ACCEPTED_AGAIN.test(code));
 }

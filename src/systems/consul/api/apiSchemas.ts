@@ -14,7 +14,16 @@ export const agentSelfSchema = z.object({
     NodeName: z.string().optional(),
     Server: z.boolean().optional(),
     Version: z.string(),
+    PrimaryDatacenter: z.string().optional(),
   }),
+  /** Earlier versions name the primary datacenter only here. */
+  DebugConfig: z.object({ PrimaryDatacenter: z.string().optional() }).nullish(),
+});
+
+/** `GET /v1/acl/replication`. Both are empty in the primary datacenter. */
+export const replicationSchema = z.object({
+  SourceDatacenter: z.string(),
+  ReplicationType: z.string().optional(),
 });
 
 /** `GET /v1/status/leader`: `ip:port`, or empty. */
@@ -87,6 +96,8 @@ export type LoginMethod = z.infer<typeof authMethodSchema>;
 /** `GET /v1/acl/token/self`. The secret in the response is dropped. */
 export const tokenSelfSchema = z.object({
   AccessorID: z.string(),
+  Namespace: z.string().optional(),
+  Partition: z.string().optional(),
   Policies: z
     .array(z.object({ ID: z.string() }))
     .nullish()

@@ -20,6 +20,8 @@ import { clusterTitle } from '../../../core/model/clusterTitle';
 
 export type { Environment };
 
+const SCOPE_VARIABLES = ['CONSUL_NAMESPACE', 'CONSUL_PARTITION'];
+
 /** The connection settings merged with the environment, before any file is read. */
 export interface ConsulTarget extends TlsFields {
   name: string;
@@ -28,6 +30,8 @@ export interface ConsulTarget extends TlsFields {
   /** Names the cluster in messages. Contains no secret. */
   where: string;
   datacenter: string | undefined;
+  /** The variables that select another namespace or partition for the Consul CLI, as `NAME=value`. */
+  scopeVariables?: string[];
   token: string | undefined;
   tokenFile: string | undefined;
   /** `user:password`. */
@@ -93,6 +97,11 @@ export function resolveTarget(
     target.tokenFile = nonEmpty(envSecrets['CONSUL_HTTP_TOKEN_FILE']);
   }
   if (entry.httpAuth === undefined) target.auth ??= nonEmpty(envSecrets['CONSUL_HTTP_AUTH']);
+  const scopeVariables = SCOPE_VARIABLES.flatMap((name) => {
+    const value = nonEmpty(envTls[name]) ?? 'default';
+    return value === 'default' ? [] : `${name}=${value}`;
+  });
+  if (scopeVariables.length > 0) target.scopeVariables = scopeVariables;
   assertCompleteKeyPair(target, target.where, consulErrors.badConnection);
   return target;
 }

@@ -17,6 +17,7 @@ import { readLiveObjects, conflictItems, type LiveObjects } from './restoreSnaps
 import { readSettledStatus, type ConsulStatus } from '../status';
 import { caRootsSchema, tokensSchema } from '../api/apiSchemas';
 import { BOOTSTRAP_ACLS } from '../errors';
+import { type DatacenterRole, listsPrimaryTokens, readDatacenterRole } from '../federation';
 import { checkedNeedLines } from '../needs';
 import { testSnapshotAccess } from '../testAccess';
 import { keptMethodItems, type KeptMethods, readKeptMethods } from './keptMethods';
@@ -40,7 +41,8 @@ export interface TargetState {
   live: LiveObjects;
   /** Of all tokens of the cluster, if they could be listed. */
   accessors?: string[] | undefined;
-  /** These three are absent if the cluster accepts no restore. */
+  /** These four are absent if the cluster accepts no restore. */
+  role?: DatacenterRole;
   refusedKinds?: string[];
   kept?: KeptMethods;
   locks?: ReturningLocks;
@@ -84,6 +86,7 @@ export async function readTargetState(
   const versions = { target: status.version, madeBy: manifest?.system.version };
   return {
     ...state,
+    role: await readDatacenterRole(client, signal),
     refusedKinds: await readRefusedKinds(client, content, versions, signal),
     kept: await readKeptMethods(client, request, status.version, signal),
     locks: await readReturningLocks(client, content, state, signal),
@@ -92,7 +95,7 @@ export async function readTargetState(
 
 export function restorePlanItems(
   content: SnapshotReport,
-  { status, token, isDenied, ca, live, accessors, refusedKinds, kept, locks }: TargetState,
+  { status, token, isDenied, ca, live, accessors, role, refusedKinds, kept, locks }: TargetState,
   backup: Omit<Versions, 'target'> = {},
 ): RestorePlanItem[] {
   const general = [
@@ -119,6 +122,7 @@ export function restorePlanItems(
       'Nodes and services keep the datacenter they were registered in.',
     ),
     ...serverItems(content, status),
+    ...secondaryItems(role),
     ...(kept ? keptMethodItems(kept, backup.accept) : []),
     ...(locks ? lockItems(locks) : []),
   ];
@@ -129,9 +133,10 @@ export function restorePlanItems(
     (name) => kept?.methods.some(({ Name }) => Name === name) !== true,
   );
   const remarks = snapshotRemarks({ facts: { ...content.facts, missingAuthMethods } });
+  const tokenLines = listsPrimaryTokens(role) ? [] : tokenItems(content, token, status);
   return [
     ...general,
-    ...tokenItems(content, token, status).map((line) => unlessAccepted(line, backup.accept)),
+    ...tokenLines.map((line) => unlessAccepted(line, backup.accept)),
     ...meshCaItems(content, ca),
     ...checkedNeedLines(content, { ...token, accessors, serverIds: status.serverIds }),
     ...remarks.map((remark) => ({ severity: 'warning' as const, ...remark })),
@@ -149,6 +154,17 @@ function notUnderstoodItems(reason: string, { aclEnabled }: TokenAccess): Restor
     ),
     aclEnabled && warning(TOKENS_RETURN_CODE, TOKENS_RETURN_TITLE, TOKEN_FOR_CHECK),
   );
+}
+
+function secondaryItems(role: DatacenterRole | undefined): RestorePlanItem[] {
+  if (role?.is !== 'secondary') return [];
+  return [
+    warning(
+      'consul.secondary',
+      `The objects of the primary datacenter "${role.primary}" are not restored`,
+      'This secondary datacenter copies ACL policies, roles, global tokens, intentions and configuration entries from the primary again. To get those back, restore them from a backup of the primary.',
+    ),
+  ];
 }
 
 function healthItems(status: ConsulStatus): RestorePlanItem[] {
