@@ -1,6 +1,6 @@
 import { hasCode } from '../../../core/errors';
 import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
-import { sleepUnlessCancelled } from '../../../core/util/retry';
+import { pollPauseMs, sleepUnlessCancelled } from '../../../core/util/retry';
 import { consulErrors } from '../errors';
 import type { ConsulClient } from '../api/client';
 import {
@@ -17,7 +17,6 @@ import { type ConsulStatus, readStatus } from '../status';
 /** How long to wait for a leader, and then for the counts to match. */
 const LEADER_TIMEOUT_MS = 120_000;
 const SETTLE_TIMEOUT_MS = 5000;
-const POLL_INTERVAL_MS = 1000;
 
 /**
  * Nodes, checks and sessions are not compared: Consul changes them immediately if a server or agent of the backup is
@@ -55,7 +54,9 @@ export async function compareRestored(
   await checkMeshCa(client, content, context);
   if (content.notUnderstood !== undefined) return [];
   context.progress({ phase: 'Counting the contents of the cluster' });
-  for (let waited = 0; ; waited += POLL_INTERVAL_MS) {
+  const began = performance.now();
+  for (;;) {
+    const waitedMs = performance.now() - began;
     const counts = await countClusterObjects(client, status, context.signal);
     const checks = compareCounts(content, counts).map((check): RestoreCheck =>
       check.name in counts || listsAllTypes(status.version)
@@ -69,8 +70,8 @@ export async function compareRestored(
       if (same !== undefined)
         checks.splice(1, 0, ignoreIfWrittenSince(same, counts['KVS'], content));
     }
-    if (checks.every(checkPasses) || waited >= SETTLE_TIMEOUT_MS) return [...checks, write];
-    await sleepUnlessCancelled(POLL_INTERVAL_MS, context.signal);
+    if (checks.every(checkPasses) || waitedMs >= SETTLE_TIMEOUT_MS) return [...checks, write];
+    await sleepUnlessCancelled(pollPauseMs(waitedMs), context.signal);
   }
 }
 
@@ -121,7 +122,8 @@ async function waitForLeader(client: ConsulClient, context: RunContext): Promise
       if (!hasCode(error, TRANSIENT)) throw error;
       failure = error;
     }
-    if (performance.now() - began > LEADER_TIMEOUT_MS) throw failure;
-    await sleepUnlessCancelled(POLL_INTERVAL_MS, context.signal);
+    const waitedMs = performance.now() - began;
+    if (waitedMs > LEADER_TIMEOUT_MS) throw failure;
+    await sleepUnlessCancelled(pollPauseMs(waitedMs), context.signal);
   }
 }

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { coreErrors, hasCode, messageOf, throwIfCancelled } from '../../../core/errors';
 import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
-import { fixedPauses, retry } from '../../../core/util/retry';
+import { polling, retry } from '../../../core/util/retry';
 import { caRootsSchema } from '../api/apiSchemas';
 import type { ConsulClient } from '../api/client';
 import { hasExternalCa } from '../needs';
@@ -14,9 +14,9 @@ export const TRANSIENT =
 /** The token, or a proxy, does not allow the request. That says nothing about the cluster. */
 const NOT_ALLOWED = /^consul\.(denied|notConsul)$/;
 const MESH_DISABLED = /Connect must be enabled/i;
-const RETRIES = fixedPauses(
+const RETRIES = polling(
   (error) => hasCode(error, TRANSIENT) && !MESH_DISABLED.test(messageOf(error)),
-  { attempts: 6, pauseMs: 1000 },
+  5000,
 );
 
 export const REPAIR_CA =

@@ -1,6 +1,6 @@
 import { coreErrors, hasCode, messageOf, throwIfCancelled } from '../../../core/errors';
 import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
-import { fixedPauses, retry, sleepUnlessCancelled } from '../../../core/util/retry';
+import { polling, pollPauseMs, retry, sleepUnlessCancelled } from '../../../core/util/retry';
 import { truncatedListText } from '../../../text/figures';
 import type { NomadClient } from '../api/client';
 import { hasAllPermissions, readToken } from '../api/token';
@@ -13,7 +13,7 @@ import type { BeforeRestore } from './plan';
 import { checkJobPlan, checkKeys, checkScheduling } from './probes';
 import { VOLUMES_GONE } from './volumeLine';
 
-const PAUSE_MS = 1000;
+const SETTLE_TIMEOUT_MS = 30_000;
 /** The leader restarts its work after a restore, and may lose its role. */
 const SETTLING = /^http\.(unreachable|reset|cut)$|^nomad\.(noLeader|serverError)$/;
 
@@ -88,10 +88,7 @@ export async function compareCounts(
         }),
     });
   };
-  const policy = fixedPauses((error) => hasCode(error, SETTLING), {
-    attempts: 30,
-    pauseMs: PAUSE_MS,
-  });
+  const policy = polling((error) => hasCode(error, SETTLING), SETTLE_TIMEOUT_MS);
   const counted = await retry(count, policy, signal);
   if (content.notUnderstood !== undefined) {
     log.warn(
@@ -114,13 +111,13 @@ async function awaitClients(
   { signal, progress }: RunContext,
 ): Promise<string[]> {
   if (clients.length === 0) return [];
-  const seconds = client.target.timeouts.clients;
-  const deadline = performance.now() + seconds * 1000;
+  const began = performance.now();
   progress({ phase: 'Waiting for clients to register again' });
   for (;;) {
     const ready = new Set((await readReadyClients(client, signal)).map(({ ID }) => ID));
     const absent = clients.filter(({ ID }) => !ready.has(ID)).map(({ Name }) => Name);
-    if (absent.length === 0 || performance.now() >= deadline) return absent;
-    await sleepUnlessCancelled(PAUSE_MS, signal);
+    const waitedMs = performance.now() - began;
+    if (absent.length === 0 || waitedMs >= client.target.timeouts.clients * 1000) return absent;
+    await sleepUnlessCancelled(pollPauseMs(waitedMs), signal);
   }
 }

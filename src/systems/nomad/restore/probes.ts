@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { coreErrors, hasCode, messageOf } from '../../../core/errors';
 import type { RestoreCheck, RunContext } from '../../../core/ports';
-import { fixedPauses, retry } from '../../../core/util/retry';
+import { polling, retry } from '../../../core/util/retry';
 import { HttpStatusError } from '../../shared/http/client';
 import { ifNotFound } from '../../shared/http/jsonApi';
 import type { NomadClient } from '../api/client';
@@ -32,8 +32,7 @@ export async function checkKeys(
   signal: AbortSignal,
 ): Promise<RestoreCheck[]> {
   // The servers unwrap the restored keys in the background. Keys that the snapshot lacks will not appear.
-  const attempts = keyRemarks(facts).length > 0 ? 2 : 20;
-  const policy = fixedPauses(isServerError, { attempts, pauseMs: 1000 });
+  const policy = polling(isServerError, keyRemarks(facts).length > 0 ? 1000 : 20_000);
   const attempt = async <T>(failure: string, probe: () => Promise<T>): Promise<T> => {
     try {
       return await retry(probe, policy, signal);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { backOffMs, fixedPauses, retry } from '../../../../src/core/util/retry';
+import { backOffMs, fixedPauses, polling, retry } from '../../../../src/core/util/retry';
 
 /** Work that fails with "failure 1", "failure 2" … before it succeeds. */
 function failing(times: number) {
@@ -20,6 +20,14 @@ describe('retry', () => {
     const work = failing(2);
     assert.equal(await retry(work.run, threeAttempts), 'done');
     assert.equal(work.calls, 3);
+  });
+
+  it('polls often at first, and gives up when the pauses reach the limit', () => {
+    const policy = polling(() => true, 30_000);
+    const pauses = Array.from({ length: 100 }, (_, at) => policy(undefined, at + 1) ?? 0);
+    assert.equal(pauses[0], 100);
+    assert.equal(Math.max(...pauses), 1000);
+    assert.equal(Math.floor(pauses.reduce((sum, pause) => sum + pause) / 1000), 30);
   });
 
   it('throws the last failure when the attempts are used up', async () => {
