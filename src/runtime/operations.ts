@@ -8,7 +8,6 @@ import { planBackup } from '../core/operations/backup/planBackup';
 import type { BackupOptions } from '../core/operations/backup/backupRequest';
 import { hostedAction } from '../core/operations/backupStorage';
 import { planRestore } from '../core/operations/restore/planRestore';
-import type { PlanOptions } from '../core/operations/restore/systemPlan';
 import { isInBackupFolder, deleteBackup } from '../core/operations/prune/deleteBackup';
 import { restore } from '../core/operations/restore/restore';
 import { withLastRestored } from '../core/operations/restore/lastRestored';
@@ -45,7 +44,10 @@ import type { SourceRef } from './storage/sourceRef';
 import { formatToRestore } from './cluster/sourceFormat';
 import { createEncryptionOperations } from './calls/encryptionOperations';
 import { createPassphraseOperations } from './calls/passphraseOperations';
-import { planWithDifferences } from '../core/operations/restore/planWithDifferences';
+import {
+  type ComparingPlanOptions,
+  planWithDifferences,
+} from '../core/operations/restore/planWithDifferences';
 import { deleteCaches, withCachesLoaded, withCachesStored } from './calls/planCaches';
 import { createPolicyOperations } from './calls/policyOperations';
 import { createRefillOperations } from './calls/refillOperations';
@@ -89,7 +91,7 @@ interface RestoreSource {
 }
 
 type PlanParams = RestoreSource &
-  Omit<PlanOptions, 'known'> & { known?: AnyRestorePlan | undefined };
+  Omit<ComparingPlanOptions, 'known'> & { known?: AnyRestorePlan | undefined };
 type RestoreParams = ActivityParams & RestoreSource & RestoreOptions & CopyHandOver;
 type DownloadParams = Pick<RestoreSource, 'decryption'> & {
   id: string;
@@ -294,14 +296,13 @@ export function createOperations(options: OperationsOptions) {
             source.kind === 'backup' && stored.inFolder !== undefined
               ? openBackupFolder(backupFolderOptions(source.backupFolder, c.log))
               : deps.backupFolder;
-          const comparison = new SourceComparison(stored, deps, options, c);
-          const compare = (safetyBackup?: string) => comparison.differencesFrom(safetyBackup);
+          const comparer = new SourceComparison(stored, deps, options, c);
           const confirmed = {
             ...restoreOptions,
             plan: await withCachesLoaded(plan, options.state),
           };
           const restored = await withLastRestored(stored.inFolder, backupFolder, c, () =>
-            restore(stored, deps, { ...confirmed, compare }, c).catch(async (error: unknown) => {
+            restore(stored, deps, { ...confirmed, comparer }, c).catch(async (error: unknown) => {
               await reportDamageBehind(error, stored, c);
               throw error;
             }),

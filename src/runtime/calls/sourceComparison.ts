@@ -1,7 +1,7 @@
 import type { Difference } from '../../core/contents/compare';
 import { fromErrorInfo, toErrorInfo } from '../../core/errors';
 import { Lister } from '../../core/index/lister';
-import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
+import { type Listing, MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
 import { withOmitted } from '../../core/contents/omittedObjects';
 import type { SourceComparer } from '../../core/operations/restore/planWithDifferences';
@@ -20,7 +20,7 @@ export class SourceComparison implements SourceComparer {
   /** Set once the source was read in `whileListing`. */
   #lister: Lister | undefined;
   #index: ClusterIndex | undefined;
-  liveGaps: BackupSource['gaps'];
+  gaps: BackupSource['gaps'];
 
   constructor(
     private readonly source: StoredSource,
@@ -31,6 +31,16 @@ export class SourceComparison implements SourceComparer {
 
   async whileListing<T>(verify: (deps: ClusterDependencies) => Promise<T>): Promise<T> {
     return this.#whileListing(await this.#openIndex(), verify);
+  }
+
+  async listSource(): Promise<void> {
+    try {
+      const index = await this.#openIndex();
+      await this.#addSource(index);
+      await index?.save();
+    } catch (error) {
+      this.#logFailure(error);
+    }
   }
 
   async backups() {
@@ -98,9 +108,23 @@ export class SourceComparison implements SourceComparer {
         ? this.#compareEntries(backupId)
         : this.#compare(await this.#openIndex(backupId), backupId));
     } catch (error) {
-      this.context.log.info(`The cluster could not be compared: ${toErrorInfo(error).message}`);
+      this.#logFailure(error);
       return undefined;
     }
+  }
+
+  #logFailure(error: unknown): void {
+    this.context.log.info(`The cluster could not be compared: ${toErrorInfo(error).message}`);
+  }
+
+  /** Adds a backup of the cluster to its index. Of another source, it returns the listing. */
+  async #addSource(index: ClusterIndex | undefined): Promise<Listing | undefined> {
+    if (this.#isIndexed(index)) return undefined;
+    const own = index?.find(this.source.backup?.manifest.id);
+    const listing = await this.#readListing();
+    if (own === undefined) return listing;
+    if (listing) await index?.add(own, listing);
+    return undefined;
   }
 
   async #compare(index: ClusterIndex | undefined, backupId: string | undefined) {
@@ -109,26 +133,26 @@ export class SourceComparison implements SourceComparer {
     if (backupId !== undefined && earlier === undefined) return undefined;
     context.progress({ phase: 'Comparing the cluster with the backup' });
     const own = index?.find(source.backup?.manifest.id);
-    const listing = this.#isIndexed(index) ? undefined : await this.#listSource();
-    if (own && listing) await index?.add(own, listing);
+    const listing = await this.#addSource(index);
     const [failed] = (await index?.complete(earlier ? [earlier] : []))?.unread ?? [];
     if (failed !== undefined) throw fromErrorInfo(failed.error);
     let table = index?.table ?? new IndexTable();
-    if (!own && listing) table = table.withTemporary('source', listing);
+    if (listing) table = table.withTemporary('source', listing);
     if (!earlier) table = table.withTemporary('now', await this.#listCluster());
     const { differences } = await table.compare(
       earlier?.id ?? 'now',
       own?.id ?? 'source',
       context.signal,
     );
-    return withOmitted(differences, earlier ? earlier.gaps : this.liveGaps);
+    if (earlier) this.gaps = earlier.gaps;
+    return withOmitted(differences, this.gaps);
   }
 
   #listCluster() {
     const { deps, context } = this;
     if (deps.definition.capabilities.unloadableCause === undefined)
       return readLiveListing(deps, context);
-    return readLiveListing(deps, context, undefined, (gaps) => (this.liveGaps = gaps));
+    return readLiveListing(deps, context, undefined, (gaps) => (this.gaps = gaps));
   }
 
   async #compareEntries(backupId: string | undefined) {
@@ -140,7 +164,7 @@ export class SourceComparison implements SourceComparer {
     return earlier && entryDifferences(folderSource(backupFolder, earlier), source, deps, context);
   }
 
-  async #listSource() {
+  async #readListing() {
     if (this.#lister === undefined) {
       const { error } = await this.#whileListing(undefined, (deps) =>
         verifySource(this.source, deps, this.context),

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { RestorePlan } from '../../../src/core/model/plan';
+import type { RestoreResult } from '../../../src/core/operations/restore/preparedRestore';
 import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { ensureGpg } from '../../programs/tools/gpg';
 import { run } from '../../programs/processes';
@@ -9,6 +11,7 @@ import { outputSchemas } from '../cli/support/outputSchemas';
 import { startFaultProxy } from '../../support/faultProxy';
 import { printedBlock, printedSection } from '../../support/printedCommands';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { onTerminal } from '../cli/support/onTerminal';
 import { MASTER_TOKEN, requestOk } from './support';
 import { runPrinted, sectionOf } from '../cli/support/docsCommands';
 
@@ -171,21 +174,73 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
       const restore = (...flags: string[]) => place.run(['restore', 'prod', ...flags, '--json']);
       assert.match((await restore('--dry-run')).out, /"core\.safetyUnloadable"/);
 
-      // Only the plan's snapshot fails.
+      const listed = async () => (await place.run(['list', 'prod', '--json'])).out.match(/"file"/g);
+      const backups = await listed();
+      const refused = await place.run(['restore', 'prod', '--yes']);
+      assert.equal(refused.code, 3, refused.err);
+      assert.match(refused.err, /--accept core\.safetyUnloadable/);
+      assert.equal(await hasKey(), true);
+
+      // The first snapshot is the safety backup, and the second is that of the new plan.
       let snapshots = 0;
       const when = (_: string, path: string) =>
-        path.startsWith('/v1/snapshot') && ++snapshots === 1;
+        path.startsWith('/v1/snapshot') && ++snapshots === 2;
       proxy.inject({ kind: 'cut', after: 100 }, { when });
       const unplanned = await restore('--yes');
       assert.match(unplanned.out + unplanned.err, /core\.planChanged/);
       assert.equal(await hasKey(), true);
+      assert.deepEqual(await listed(), backups);
 
-      assert.equal((await restore('--yes')).code, 3);
-      assert.equal(await hasKey(), true);
-
-      const planned = await restore('--yes', '--accept', 'core.safetyUnloadable');
-      assert.equal(planned.code, 0, planned.err);
+      const accepted = await restore('--yes', '--accept', 'core.safetyUnloadable');
+      assert.equal(accepted.code, 0, accepted.err);
       assert.equal(await hasKey(), false);
+    } finally {
+      await proxy.close();
+    }
+  });
+
+  it('ask for one snapshot in a whole restore, and for one more in a plan that is read', async () => {
+    const running = await startConsul({});
+    consul = running;
+    const proxy = await startFaultProxy(consul.address);
+    const place = new CliWorkspace(folder);
+    const snapshots = () =>
+      proxy.requests.filter(({ method, path }) => `${method} ${path}` === 'GET /v1/snapshot')
+        .length;
+    const restoreAfterWrite = async (args: string[]) => {
+      await requestOk(running, 'PUT', '/v1/kv/new', Buffer.from('lost'));
+      const before = snapshots();
+      const { code, out, err } = await place.run(['restore', ...args]);
+      assert.equal(code, 0, err);
+      return { out, err, snapshots: snapshots() - before };
+    };
+    try {
+      await place.configure({ prod: { system: 'consul', address: proxy.address } });
+      const { id } = outputSchemas.create.parse(await place.json(['backup', 'prod'])).backup
+        .manifest;
+      let safetyBackup = '';
+      for (const flags of [['--no-safety-backup'], []]) {
+        const unattended = await restoreAfterWrite([id, '--yes', '--json', ...flags]);
+        assert.equal(unattended.snapshots, 1);
+        const printed = JSON.parse(unattended.out) as RestoreResult & { plan: RestorePlan };
+        assert.deepEqual(printed.plan.differingPaths?.removed, ['kv/new']);
+        safetyBackup = printed.safetyBackup ?? '';
+      }
+
+      await requestOk(running, 'PUT', '/v1/kv/later', Buffer.from('newer than the restore'));
+      const back = await restoreAfterWrite([safetyBackup, '--go-back', '--yes']);
+      assert.equal(back.snapshots, 1);
+      assert.match(back.err, /Changed after the restore: kv\/later/);
+
+      const beforePlans = snapshots();
+      const write = () => requestOk(running, 'PUT', '/v1/kv/unplanned', Buffer.from('kept'));
+      const { code, text } = await onTerminal(place, `cluster-backup restore ${id}`, [
+        [/to confirm: /, 'prod', write],
+        [/A\s+new\s+plan\s+follows[^]*kv\/unplanned[^]*to confirm: /, 'prod'],
+      ]);
+      assert.equal(code, 0, text);
+      // Each of the two tries has a plan and a safety backup.
+      assert.equal(snapshots() - beforePlans, 4);
     } finally {
       await proxy.close();
     }

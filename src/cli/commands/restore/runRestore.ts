@@ -136,7 +136,8 @@ async function restoreAndPrint(
   }
   // A user who has confirmed the plan has seen its conflicts, and was asked about them.
   const result = options.yes ? end.result : withConflictsChosen(end.result);
-  report(cli, request, plan, { restored: true, ...result });
+  // The plan of an unattended restore has left its differences to the result.
+  report(cli, request, { ...result.replaced, ...plan }, { restored: true, ...result });
   out.text('\n');
   const revert = revertAfter(result);
   const back = typeof revert === 'object' ? revert.safetyBackup : undefined;
@@ -168,7 +169,7 @@ function terminalRestoreDialog(
   let plan: AnyRestorePlan | undefined;
   return {
     review: async () => {
-      plan = await planAndPrint(cli, request, options, choices, plan && withoutClusterReads(plan));
+      plan = await planAndPrint(cli, request, options, choices, plan);
       return plan && { plan };
     },
     askCheckSecret: ({ field, reason }) => askCheckSecret(cli, field, reason, options),
@@ -187,15 +188,18 @@ async function planAndPrint(
   request: RestoreRequest,
   { dryRun, yes, safetyBackup, goBack }: RestoreOptions,
   typed: RestoreChoices,
-  known: AnyRestorePlan | undefined,
+  previous: AnyRestorePlan | undefined,
 ): Promise<AnyRestorePlan | undefined> {
   const { target, step } = request;
   const { out, context, services } = cli;
   const operations = await cli.operations();
+  let known = previous && withoutClusterReads(previous);
+  // A second plan has to show what the restore has found.
+  const isUnattended = (yes && !dryRun && previous === undefined) || undefined;
   const planWith = async (all: RestoreChoices) => {
     const choiceParams = Object.keys(all).length === 0 ? {} : { choices: all };
     known = await operations.planRestore(
-      { ...target, ...choiceParams, ...defined({ known }), safetyBackup },
+      { ...target, ...choiceParams, ...defined({ known, isUnattended }), safetyBackup },
       context,
     );
     return known;

@@ -6,13 +6,6 @@ const MAX_PATHS = 200;
 
 export type Replaced = Required<Pick<RestorePlan, 'differences' | 'differingPaths'>>;
 
-/**
- * Lists what the backup that is restored changes. Returns undefined if that is not known.
- *
- * @param safetyBackup the ID of the state before. Default: the cluster itself
- */
-export type CompareWithSource = (safetyBackup?: string) => Promise<Difference[] | undefined>;
-
 export function summarize(differences: readonly Difference[]): Replaced {
   const differingPaths: DifferingPaths = { added: [], removed: [], changed: [] };
   for (const { change, path } of differences) {

@@ -133,7 +133,13 @@ async function runPrepared(
       noteMarkedData: async () => record?.noteMarkedData(),
     });
   } catch (error) {
-    const late = resultOfLateCancel(plan, toErrorInfo(error));
+    const failure = toErrorInfo(error);
+    // Nothing was changed, and the next try makes its own safety backup.
+    if (failure.isPlanOutdated && plan.changes === undefined && safety !== undefined) {
+      await deleteOrWarn(deps, safety.id, context);
+      throw error;
+    }
+    const late = resultOfLateCancel(plan, failure);
     if (late === undefined) {
       const safetyBackup = safety?.id;
       throw safetyBackup === undefined ? error : rewordError(error, () => ({ safetyBackup }));

@@ -1,5 +1,5 @@
 import { advise, perCaller } from '../../advice';
-import { coreErrors } from '../../errors';
+import { coreErrors, rewordError } from '../../errors';
 import type { Manifest } from '../../model/manifest';
 import type { RestorePlan, RestorePlanItem } from '../../model/plan';
 import { blocker } from '../../model/planLines';
@@ -10,6 +10,9 @@ import type { PlanOptions } from './systemPlan';
 const CODE = 'core.safetyUnloadable';
 
 export const isUnloadableSafetyLine = ({ code }: RestorePlanItem): boolean => code === CODE;
+
+export const acceptsUnloadableSafety = ({ choices }: PlanOptions): boolean =>
+  choices?.accept?.includes(CODE) === true;
 
 /** @param gaps of a snapshot of the cluster as it is now */
 export function unloadableSafetyLines(
@@ -24,11 +27,8 @@ export function unloadableSafetyLines(
 }
 
 /** Such a safety backup is no way back, so it blocks the restore, unless the user accepts that or wants none. */
-export function withUnloadableDecided(
-  plan: RestorePlan,
-  { safetyBackup, choices }: PlanOptions,
-): RestorePlan {
-  const isBlocked = safetyBackup && choices?.accept?.includes(CODE) !== true;
+export function withUnloadableDecided(plan: RestorePlan, options: PlanOptions): RestorePlan {
+  const isBlocked = options.safetyBackup && !acceptsUnloadableSafety(options);
   const severity = isBlocked ? 'blocker' : 'warning';
   const items = plan.items.map((line): RestorePlanItem =>
     isUnloadableSafetyLine(line) ? { ...line, severity } : line,
@@ -36,7 +36,11 @@ export function withUnloadableDecided(
   return { ...plan, items, possible: isPossible({ ...plan, items }) };
 }
 
-/** The cluster may have changed since the plan, or the plan could not read it. */
+/**
+ * Looks at the safety backup itself: the cluster may have changed since the plan, or the plan has not read it.
+ *
+ * @throws `core.planChanged`, after which a new plan shows the blocker
+ */
 export async function assertSafetyAsPlanned(
   id: string,
   plan: RestorePlan,
@@ -48,8 +52,9 @@ export async function assertSafetyAsPlanned(
   const made = backups.find(({ manifest }) => manifest.id === id);
   const [line] = unloadableSafetyLines(made?.manifest.gaps, deps);
   if (line === undefined) return;
-  throw coreErrors.planChanged({
+  const error = coreErrors.planChanged({
     message: `The cluster would not load its safety backup. The plan did not show that, so nothing was changed. ${line.detail ?? ''}`,
     next: advise`Correct that and restore again, or restore without another safety backup.${perCaller(' For that, add --no-safety-backup.')}`,
   });
+  throw rewordError(error, () => ({ isPlanOutdated: true }));
 }

@@ -1,7 +1,8 @@
 import { defined } from '../../util/defined';
-import { withoutKept } from '../../contents/omittedObjects';
-import { coreErrors } from '../../errors';
-import type { RestorePlan } from '../../model/plan';
+import type { Difference } from '../../contents/compare';
+import { omittedLines, withoutKept } from '../../contents/omittedObjects';
+import { coreErrors, throwIfCancelled } from '../../errors';
+import type { PlanLine, RestorePlan } from '../../model/plan';
 import type {
   ClusterDependencies,
   RestoreCheck,
@@ -13,15 +14,16 @@ import { liveEntryDifferences } from './entryDifferences';
 import type { PreparedRestore, RestoreOptions, SafetyBackup } from './preparedRestore';
 import { assertRestorable, assertPlanUnchanged, outdatedPlanError } from '../planGuards';
 import { manifestOf, sourceAddress, type StoredSource } from '../storedSource';
-import { type CompareWithSource, summarize, unplannedLosses } from './replaced';
+import { goingBackLines, isComparedLive, type SourceComparer } from './planWithDifferences';
+import { summarize, unplannedLosses } from './replaced';
 import { assertSafetyAsPlanned } from './unloadableSafety';
 import { assertSourceUnchanged, openVerifiedStream } from './verifiedSource';
 
 type WholeDependencies = ClusterDependencies & { adapter: WholeAdapter };
 
 export interface CompareOption {
-  /** Compares the cluster, or a backup of it, with the source. Without it, only the live objects are compared. */
-  compare?: CompareWithSource;
+  /** Without it, only a format without a walker is compared, by its entries. */
+  comparer?: SourceComparer;
 }
 
 /**
@@ -36,7 +38,7 @@ export async function prepareWholeRestore(
   context: RunContext,
 ): Promise<PreparedRestore> {
   const { adapter } = deps;
-  const { plan, payloads = {}, checkSecrets = {}, compare } = options;
+  const { plan, payloads = {}, checkSecrets = {}, keepsToPlan, comparer } = options;
   const request: WholeRestoreRequest = {
     content: plan.content,
     manifest: manifestOf(source),
@@ -46,12 +48,30 @@ export async function prepareWholeRestore(
   const { items, removesFirst } = await adapter.planRestore(request, context);
   assertRestorable(plan, items);
   assertPlanUnchanged(plan, items);
-  // This can take long. It comes before the safety backup, because what is written after that backup is lost for good.
-  const differences = await compareAgain(source, deps, options, context);
+  const compare = (safety?: SafetyBackup) =>
+    compareBeforeWriting(source, deps, options, safety, context);
+  const isNewComparison = isComparedLive(deps) && plan.differences === undefined;
+  const comparesFirst = keepsToPlan === true || !plan.safetyBackup || isNewComparison;
+  // What is written after the safety backup is lost for good, so slow reads come before it. Two listings compare quickly.
+  const comparesSafetyFirst = comparesFirst && plan.safetyBackup && isComparedLive(deps);
+  if (comparesSafetyFirst) await comparer?.listSource();
+  let differences = comparesFirst && !comparesSafetyFirst ? await compare() : undefined;
+
+  const warn = (lines: readonly PlanLine[]) => {
+    for (const { title, detail = '' } of lines) context.log.warn(`${title}. ${detail}`);
+  };
+  const warnOfNewerValues = async (safety?: SafetyBackup) => {
+    if (!isNewComparison || comparer === undefined) return;
+    const paths = (differences ?? []).map(({ path }) => path);
+    warn(await goingBackLines({ source, paths, stateId: safety?.id }, deps, comparer, context));
+  };
 
   const run: PreparedRestore['run'] = async ({ makeSafetyBackup }) => {
     const safety = await makeSafetyBackup?.();
-    if (safety !== undefined) await assertSafetyAsPlanned(safety.id, plan, deps);
+    if (safety === undefined) await warnOfNewerValues();
+    else await assertSafetyAsPlanned(safety.id, plan, deps);
+    if (comparesSafetyFirst) differences = await compare(safety);
+    if (isNewComparison) warn(omittedLines(comparer?.gaps));
     if (removesFirst === true) await assertSourceUnchanged(source, deps, plan, context);
     await sendSnapshot(source, deps, plan, request, context);
 
@@ -59,30 +79,34 @@ export async function prepareWholeRestore(
     const checks = await adapter.checkRestored(request, checkSecrets, context);
     assertChecksPassed(deps.name, checks, safety);
 
-    // The safety backup is newer than `differences`, so it shows more exactly what was replaced.
-    const sinceSafetyBackup = safety && (await compare?.(safety.id));
-    const replaced = withoutKept(sinceSafetyBackup, items) ?? differences;
+    if (safety !== undefined) await warnOfNewerValues(safety);
+    // The safety backup is newer than the plan, so it shows more exactly what was replaced.
+    if (safety !== undefined && !comparesSafetyFirst)
+      differences = withoutKept(await comparer?.differencesFrom(safety.id), items) ?? differences;
     const reported = await adapter.describeRestored?.(context);
-    return { checks, ...defined({ replaced: replaced && summarize(replaced), reported }) };
+    return { checks, ...defined({ replaced: differences && summarize(differences), reported }) };
   };
   return { plan, source: sourceAddress(source), safety: { scope: plan.safetyScope }, run };
 }
 
 /**
- * Returns how the cluster differs from the backup now, if the check of the plan or the result needs that.
+ * Returns how the cluster differs from the backup now. It asks for a snapshot only if there is no safety backup that
+ * this machine can open.
  *
  * @throws `core.planChanged` with `keepsToPlan`, if more would be lost than the plan shows
  */
-async function compareAgain(
+async function compareBeforeWriting(
   source: StoredSource,
   deps: WholeDependencies,
-  { plan, keepsToPlan, compare }: RestoreOptions<RestorePlan> & CompareOption,
+  { plan, keepsToPlan, comparer }: RestoreOptions<RestorePlan> & CompareOption,
+  safety: SafetyBackup | undefined,
   context: RunContext,
-) {
-  if (!keepsToPlan && plan.safetyBackup) return undefined;
+): Promise<Difference[] | undefined> {
+  const listed =
+    (safety && (await comparer?.differencesFrom(safety.id))) ?? (await comparer?.differencesFrom());
+  throwIfCancelled(context.signal);
   const differences =
-    withoutKept(await compare?.(), plan.items) ??
-    (await liveEntryDifferences(source, deps, context));
+    withoutKept(listed, plan.items) ?? (await liveEntryDifferences(source, deps, context));
   if (keepsToPlan && differences && plan.differences) {
     const { volatileKinds } = deps.definition.capabilities;
     const unplanned = unplannedLosses(plan, differences, volatileKinds);
