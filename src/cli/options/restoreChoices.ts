@@ -45,7 +45,11 @@ export function withChoiceOptions(command: Command): Command {
       ),
     )
     .addOption(conflictOption(CONFLICT_POLICIES, '', '--conflict-of').hideHelp())
-    .option('--rename <path=name>', 'new name of an object; repeatable', collectPairs)
+    .option(
+      '--rename <path=name>',
+      "new name of an object, or of a folder of Consul's keys; repeatable",
+      collectPairs,
+    )
     .option(
       '--into <name>',
       'project, stack, namespace or container whose running server gets the selected databases or tables',
@@ -108,7 +112,9 @@ export function firstUnknownPath(
     (path) => !knownIds.has(path) && !isResolvedByType(path, changes),
   );
   return [
-    ...only.filter((selector) => !selectsAny(selector, changes)).map(pathOf),
+    ...only
+      .filter((selector) => !knownIds.has(pathOf(selector)) && !selectsAny(selector, changes))
+      .map(pathOf),
     ...paths,
     ...Object.keys(conflicts).filter((id) => !knownIds.has(id)),
   ][0];

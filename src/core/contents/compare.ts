@@ -159,7 +159,8 @@ export function ruleThatLeavesOut(
   return deciding?.isCovered === false ? deciding : undefined;
 }
 
-function applies({ prefix, depth, patterns, server }: CoverageRule, path: string): boolean {
+function applies({ prefix, depth, patterns, except, server }: CoverageRule, path: string): boolean {
+  if (except && setOf(except).has(path)) return false;
   // A data folder whose files are left to a dump is stored as an empty one.
   if (server && (path === prefix || server.part === 'dump')) return path === prefix;
   return (
@@ -167,6 +168,14 @@ function applies({ prefix, depth, patterns, server }: CoverageRule, path: string
     path.split('/').length >= depth &&
     (patterns === undefined || testOf(patterns)(pathBytes(path.slice(prefix.length)).toString()))
   );
+}
+
+const pathSets = new WeakMap<readonly string[], ReadonlySet<string>>();
+
+function setOf(paths: readonly string[]): ReadonlySet<string> {
+  const set = pathSets.get(paths) ?? new Set(paths);
+  pathSets.set(paths, set);
+  return set;
 }
 
 const compiledPatterns = new WeakMap<readonly string[], (path: string) => boolean>();

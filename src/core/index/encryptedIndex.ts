@@ -33,6 +33,7 @@ const ruleSchema = z.object({
   prefix: z.string(),
   depth: z.number(),
   patterns: z.array(z.string()).readonly().optional(),
+  except: z.array(z.string()).readonly().optional(),
   isCovered: z.boolean(),
   sharedAs: z.array(z.string()).readonly().optional(),
   server: z

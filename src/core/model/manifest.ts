@@ -65,13 +65,15 @@ const encryptionSchema = z.object({
 });
 
 /** The newest version of a manifest that can be read. */
-export const NEWEST_MANIFEST_VERSION = 13;
+export const NEWEST_MANIFEST_VERSION = 14;
 /** The version of a safety backup that has only the files that a restore has replaced. */
 export const SOME_FILES_VERSION = 11;
+/** The version of a safety backup that has only the objects that a restore has changed. */
+export const SOME_OBJECTS_VERSION = 14;
 
 export const manifestSchema = z.object({
   /** Each new version of a format has one. See `SnapshotReport.manifestVersion`. */
-  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, NEWEST_MANIFEST_VERSION]),
+  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, NEWEST_MANIFEST_VERSION]),
   /** ULID. */
   id: backupId,
   /** The IDs of the files that this one replaced when the backup was re-encrypted or renamed. */

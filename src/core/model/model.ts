@@ -114,6 +114,11 @@ export interface BackupScope {
   secretFiles?: string[] | undefined;
   /** For a safety backup: the only paths that it has of the places in `only`. The manifest stores them as `only`. */
   files?: string[] | undefined;
+  /**
+   * For a safety backup: the paths of its only objects, which `only` sums up. It records those that don't exist, so
+   * restoring it deletes them. Not stored in the manifest.
+   */
+  objects?: string[] | undefined;
   /** For a safety backup: the paths that the restore writes, which `only` sums up. Not stored in the manifest. */
   writes?: { created: string[]; overwritten: string[] } | undefined;
 }

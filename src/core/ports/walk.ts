@@ -120,6 +120,8 @@ export interface CoverageRule {
   depth: number;
   /** The rest of the path must also match these patterns, as in `.gitignore`. */
   patterns?: readonly string[] | undefined;
+  /** The rule does not apply to these paths. */
+  except?: readonly string[] | undefined;
   isCovered: boolean;
   /** Such a rule only says how a database server is compared: by its tables, and not by the bytes of these paths. */
   server?: { part: 'files' | 'dump'; digest?: string | undefined; hasDump: boolean } | undefined;

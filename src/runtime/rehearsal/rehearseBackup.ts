@@ -41,11 +41,16 @@ import { inventoryReasons } from '../../core/protection/protection';
 import { databaseErrors } from '../../databases/errors';
 import { TABLES_KIND } from '../../databases/safety/formatInfo';
 import { joinedNeeds, untestedNeedsNotes } from '../../core/model/restoreNeeds';
-import { SOME_FILES_VERSION } from '../../core/model/manifest';
+import { SOME_FILES_VERSION, SOME_OBJECTS_VERSION } from '../../core/model/manifest';
 
 /** Bytes that have no file to seek in. */
 const STREAMED: SourceRef = { kind: 'file', path: STDIN };
 /** For a format whose objects can be read only after a restore. */
+const SAVED_PARTS = new Map<number | undefined, string>([
+  [SOME_FILES_VERSION, 'files'],
+  [SOME_OBJECTS_VERSION, 'objects'],
+]);
+
 const NO_OBJECTS: ObjectWalker = { push: () => undefined, finish: () => ({}) };
 
 interface RehearsalRequest {
@@ -190,10 +195,11 @@ async function restoreIntoSystem(
     const { error } = await readToEnd(whole ?? stored, decryption, reader, reading);
     if (error !== undefined) throw fromErrorInfo(error);
     const report = await reader.partial();
-    const hasTables = report.format === TABLES_KIND.id;
-    if (hasTables || report.manifestVersion === SOME_FILES_VERSION) {
+    const savedPart =
+      report.format === TABLES_KIND.id ? 'tables' : SAVED_PARTS.get(report.manifestVersion);
+    if (savedPart !== undefined) {
       throw coreErrors.unsupported({
-        message: `${stored.name} has only the ${hasTables ? 'tables' : 'files'} that a restore has changed, so it can't be rehearsed.`,
+        message: `${stored.name} has only the ${savedPart} that a restore has changed, so it can't be rehearsed.`,
         next: 'Rehearse a backup of the cluster.',
       });
     }

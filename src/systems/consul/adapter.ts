@@ -41,12 +41,13 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   readonly testAccess = async (_mode: unknown, { signal }: RunContext): Promise<void> =>
     testSnapshotAccess(await this.#defaultClient(signal), signal);
 
-  readonly backup: WholeAdapter['backup'] = async (request, context) =>
-    (await import('./backup')).startBackup(
-      await this.#defaultClient(context.signal),
-      request,
-      context,
-    );
+  readonly backup: WholeAdapter['backup'] = async (request, context) => {
+    const client = await this.#defaultClient(context.signal);
+    const paths = request.scope?.objects;
+    return paths === undefined
+      ? (await import('./backup')).startBackup(client, request, context)
+      : (await import('./safety/saveObjects')).saveObjects(client, paths, context);
+  };
 
   readonly inventory: WholeAdapter['inventory'] = async ({ signal }): Promise<Inventory> => {
     const client = await this.#defaultClient(signal);
@@ -63,9 +64,13 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   readonly checkRestored: WholeAdapter['checkRestored'] = async (request, secrets, context) =>
     (await this.#getWholeRestore()).check(request, secrets, context);
 
+  readonly listFiles: NonNullable<ItemisedAdapter['listFiles']> = async (stream, choices) =>
+    (await import('./keys/savedKeys')).listKeys(() => stream, choices);
+
   readonly openRestore: ItemisedAdapter['openRestore'] = async (request, { signal }) => {
-    const { ObjectRestore } = await import('./restore/restoreObjects');
-    return new ObjectRestore(await this.#defaultClient(signal), request);
+    const { planObjects } = await import('./restore/restoreObjects');
+    const client = await this.#defaultClient(signal);
+    return { plan: (context) => planObjects(client, request, context) };
   };
 
   readonly close: WholeAdapter['close'] = async () => {

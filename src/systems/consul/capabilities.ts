@@ -17,11 +17,10 @@ export const consulCapabilities: Capabilities = {
   inside: {
     live: 'consistent',
     objectsScope: {},
-    restores: (path) => /^(kv|config|intention|acl\/policy)\//.test(path),
+    restores: (path) => /^(kv|config|intention|acl\/policy)\/|^acl\/(role|token)\/./.test(path),
   },
   undo: {
     kinds: ['key', 'config', 'intention'],
-    changeKinds: ['kv', 'config', 'intention'],
     undoer: lazy(async () => (await import('./restore/undoer')).createConsulUndoer),
   },
   recovery: { read: lazy(async () => (await import('./recovery')).readRecovery) },

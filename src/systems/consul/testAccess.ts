@@ -5,7 +5,7 @@ import { type ConsulClient, unlessDenied } from './api/client';
 import { consulErrors } from './errors';
 
 /** A snapshot contains all tokens, so Consul requires this permission even to read one. */
-const SNAPSHOT_PERMISSION = [{ Resource: 'acl', Access: 'write' }];
+const SNAPSHOT_PERMISSION = { Resource: 'acl', Access: 'write' };
 const decisionsSchema = z.array(z.object({ Allow: z.boolean() }));
 
 /**
@@ -16,7 +16,7 @@ const decisionsSchema = z.array(z.object({ Allow: z.boolean() }));
  * @throws `consul.denied`, `consul.tokenUnknown`, `http.*`
  */
 export async function testSnapshotAccess(client: ConsulClient, signal: AbortSignal): Promise<void> {
-  if ((await firstRefused(client, SNAPSHOT_PERMISSION, signal)) < 0) return;
+  if (await isAllowed(client, SNAPSHOT_PERMISSION, signal)) return;
   const { where, token, tokenFile } = client.target;
   const reason =
     token === undefined && tokenFile === undefined
@@ -28,37 +28,30 @@ export async function testSnapshotAccess(client: ConsulClient, signal: AbortSign
 /** The endpoint's limit for one request. */
 const MAX_PERMISSIONS = 64;
 
-/** Like `firstRefused`, for any number of permissions. Changes nothing. */
-export async function firstRefusedOfMany(
-  client: ConsulClient,
-  permissions: readonly object[],
-  signal: AbortSignal,
-): Promise<number> {
-  for (let start = 0; start < permissions.length; start += MAX_PERMISSIONS) {
-    const at = await firstRefused(
-      client,
-      permissions.slice(start, start + MAX_PERMISSIONS),
-      signal,
-    );
-    if (at >= 0) return start + at;
-  }
-  return -1;
+/** False only if Consul explicitly refuses it. */
+export async function isAllowed(client: ConsulClient, permission: object, signal: AbortSignal) {
+  return (await firstRefused(client, [permission], signal)) < 0;
 }
 
-/** Returns the position of the first permission that Consul explicitly refuses, or -1. */
-async function firstRefused(
+/** Returns the position of the first permission that Consul explicitly refuses, or -1. Changes nothing. */
+export async function firstRefused(
   client: ConsulClient,
   permissions: readonly object[],
   signal: AbortSignal,
 ): Promise<number> {
-  const body = Buffer.from(JSON.stringify(permissions));
   const options = { method: 'POST', purpose: 'test its permissions', signal } as const;
-  const reply = await unlessDenied(
-    client.write('/v1/internal/acl/authorize', body, options),
-    (error) => {
-      if (hasCode(error, 'consul.tokenUnknown')) throw error;
-    },
-  );
-  const decisions = parseJson(reply?.text ?? '', decisionsSchema);
-  return decisions?.findIndex(({ Allow }) => !Allow) ?? -1;
+  for (let start = 0; start < permissions.length; start += MAX_PERMISSIONS) {
+    const body = Buffer.from(JSON.stringify(permissions.slice(start, start + MAX_PERMISSIONS)));
+    const reply = await unlessDenied(
+      client.write('/v1/internal/acl/authorize', body, options),
+      (error) => {
+        if (hasCode(error, 'consul.tokenUnknown')) throw error;
+      },
+    );
+    const decisions = parseJson(reply?.text ?? '', decisionsSchema);
+    if (decisions === undefined) return -1;
+    const position = decisions.findIndex(({ Allow }) => !Allow);
+    if (position >= 0) return start + position;
+  }
+  return -1;
 }

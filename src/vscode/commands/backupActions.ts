@@ -5,7 +5,7 @@ import {
   type StoredBackup,
 } from '../../core/backups/backup';
 import { restoresFromBackupFolder } from '../../sheets/backupFolder';
-import { hasDatabases, hasFile, hasOnlyTables } from '../store/backupFiles';
+import { hasDatabases, hasFile, hasOnlyChangedParts } from '../store/backupFiles';
 import type { ClusterEntry } from '../store/clusterStore';
 
 /**
@@ -59,7 +59,7 @@ function fileActions({ definition }: ClusterEntry, backup: StoredBackup): Offere
     inside: isUsable && definition.capabilities.inside !== undefined,
     restorable: isUsable && restores,
     byName: isUsable && definition.capabilities.secretByName !== undefined,
-    rehearsable: isUsable && definition.loadRehearsal !== undefined && !hasOnlyTables(backup),
+    rehearsable: isUsable && definition.loadRehearsal !== undefined && !hasOnlyChangedParts(backup),
     databases: isUsable && hasDatabases(backup),
     pinned: isInFolder && restores && backup.pinned,
     unpinned: present && restores && !backup.pinned,

@@ -1,4 +1,5 @@
 import type { StoredBackup } from '../../core/backups/backup';
+import { SOME_OBJECTS_VERSION } from '../../core/model/manifest';
 import { TABLES_KIND } from '../../databases/safety/formatInfo';
 
 /** Whether any file of a backup exists. A copy that the manifest records counts, because its location may be slow. */
@@ -8,11 +9,14 @@ export function hasFile({ files, copies }: StoredBackup): boolean {
 
 export function hasDatabases(backup: StoredBackup): boolean {
   return (
-    hasFile(backup) && backup.files[0].manifest.databases !== undefined && !hasOnlyTables(backup)
+    hasFile(backup) &&
+    backup.files[0].manifest.databases !== undefined &&
+    !hasOnlyChangedParts(backup)
   );
 }
 
-/** No temporary server can start from such a safety backup. */
-export function hasOnlyTables({ files }: StoredBackup): boolean {
-  return files[0].manifest.format === TABLES_KIND.id;
+/** No temporary server can start from a safety backup of single tables or objects. */
+export function hasOnlyChangedParts({ files }: StoredBackup): boolean {
+  const { format, version } = files[0].manifest;
+  return format === TABLES_KIND.id || version === SOME_OBJECTS_VERSION;
 }

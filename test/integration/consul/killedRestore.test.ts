@@ -11,7 +11,8 @@ import { requestOk } from './support';
 const KEYS: Partial<Record<Name, string>> = { first: 'app/', other: 'other' };
 const pathOf = (name: Name) => `/v1/kv/${KEYS[name] ?? `app/${name}`}`;
 
-const WRITTEN = { Key: 'app/second', Value: null, Flags: 0, ModifyIndex: 1 };
+/** With it, no two keys fit into one transaction, so a restore can be killed between them. */
+const PADDING = ' '.repeat(200_000);
 
 async function start(): Promise<Subject> {
   const consul = await startConsul();
@@ -25,7 +26,8 @@ async function start(): Promise<Subject> {
       const value = await response.text();
       return response.status === 404 ? undefined : (JSON.parse(value) as string);
     },
-    write: (name, value) => requestOk(consul, 'PUT', pathOf(name), value),
+    write: (name, value) =>
+      requestOk(consul, 'PUT', pathOf(name), Buffer.from(JSON.stringify(value) + PADDING)),
     remove: (name) => requestOk(consul, 'DELETE', pathOf(name)),
     stop: consul.stop,
   };
@@ -36,10 +38,10 @@ describe('A restore of Consul’s keys', () => {
     replaces: 'objects',
     testsMixedBackup: true,
     args: ['--only', 'kv/app/'],
-    saves: /^GET \/v1\/snapshot/,
+    saves: /^PUT \/v1\/txn/,
     writes: /^PUT \/v1\/txn/,
     replacesByDefault: true,
-    acknowledgement: JSON.stringify({ Results: [{ KV: WRITTEN }], Errors: null }),
+    acknowledgement: JSON.stringify({ Results: [], Errors: null }),
   });
 });
 
@@ -98,7 +100,7 @@ describe('Going back in Consul', () => {
     const live = await scene.change();
     const before = async (line: string) => {
       const isSaving = (await scene.newestRecord())?.state === 'saving';
-      if (isSaving && line.startsWith('GET /v1/snapshot')) await scene.set({ second: 'theirs' });
+      if (isSaving && line.startsWith('PUT /v1/txn')) await scene.set({ second: 'theirs' });
       return undefined;
     };
     const args = ['restore', scene.backupId, '--only', 'kv/app/', '--yes'];

@@ -7,7 +7,14 @@ import { SeededRandom } from '../../support/random/seededRandom';
 import { repeatText, seedsOf } from '../../support/random/rounds';
 import { outputSchemas } from '../cli/support/outputSchemas';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
-import { MASTER_TOKEN } from './support';
+import { MASTER_TOKEN, requestOk } from './support';
+
+/** A key that is written by itself gets new indexes, and no lock. */
+function keysOf(state: Record<string, unknown>): string[] {
+  return Object.entries(state).flatMap(([name, json]) =>
+    name.startsWith('key ') ? String(json).replace(/,?"(\w+Index":\d+|Session":"[^"]*")/g, '') : [],
+  );
+}
 
 describe('Consul: random clusters, backed up and restored to an empty one', function () {
   this.timeout(120_000);
@@ -23,7 +30,9 @@ describe('Consul: random clusters, backed up and restored to an empty one', func
         startConsul(options),
         startConsul({ ...options, config: { ...options.config, node_name: 'other' } }),
       ]);
-      const servers = started.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+      const servers = started.flatMap((start) =>
+        start.status === 'fulfilled' ? [start.value] : [],
+      );
       try {
         const [source, target] = servers;
         assert.ok(source && target, JSON.stringify(started));
@@ -46,6 +55,11 @@ describe('Consul: random clusters, backed up and restored to an empty one', func
         const { code, out, err } = await at.run(args);
         assert.equal(code, 0, `${repeatText(seed)}\n${out}${err}`);
         assert.deepEqual(await readConsulState(target), before, repeatText(seed));
+
+        await requestOk(target, 'DELETE', '/v1/kv/?recurse');
+        const ofKeys = await at.run(['restore', id, '--to', 'to', '--only', 'kv/', '--yes']);
+        assert.equal(ofKeys.code, 0, `${repeatText(seed)}\n${ofKeys.out}${ofKeys.err}`);
+        assert.deepEqual(keysOf(await readConsulState(target)), keysOf(before), repeatText(seed));
       } finally {
         await Promise.all(servers.map((server) => server.stop()));
         await folder.remove();

@@ -223,7 +223,6 @@ describe('Single objects of a Consul backup', function () {
       'acl/policy/ops create',
       'config/service-defaults/web update',
     ]);
-    assert.match(JSON.stringify(planned.items), /\b1 ACL policy [^"]*new ID/);
     await restore(planned);
     const { body: entry } = await consul.request('GET', '/v1/config/service-defaults/web');
     assert.equal((JSON.parse(String(entry)) as { Protocol: string }).Protocol, 'http');

@@ -66,7 +66,13 @@ function unknownPathOf(choices: RestoreChoices, plan: AnyRestorePlan): string | 
       cloneOf ? [cloneOf.id, `${groupKind}/${cloneOf.group}`] : [],
     ),
   );
-  const others = Object.entries(choices.rename ?? {}).filter(([path]) => !cloned.has(path));
+  const isRenamedFolder = (path: string) => {
+    const members = changesAt(`${path}/`, plan.changes ?? []);
+    return members.length > 0 && members.every(({ id, target }) => id !== path && target);
+  };
+  const others = Object.entries(choices.rename ?? {}).filter(
+    ([path]) => !cloned.has(path) && !isRenamedFolder(path),
+  );
   return firstUnknownPath({ ...choices, rename: Object.fromEntries(others) }, plan);
 }
 

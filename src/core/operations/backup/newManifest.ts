@@ -104,9 +104,10 @@ export function manifestScope(
     !hasSelectedObjects && source.only ? { only: source.only } : requested;
   if (chosen === undefined) return undefined;
 
-  // `secretFiles`, `writes` and `declined` only instruct the adapter, and are not stored.
+  // These only instruct the adapter, and are not stored.
   const {
     secretFiles: _secretFiles,
+    objects: _objects,
     writes: _writes,
     declined: _declined,
     files,

@@ -80,7 +80,11 @@ export async function prepareItemisedRestore(
   const checked = { plan, newPlan, finish, lines, unplannedChanges, askDatabases };
   const run = new ItemisedRun(source, deps, checked, context);
   return {
-    plan: { ...plan, changes: withUnplannedChanges(changes, unplannedChanges) },
+    plan: {
+      ...plan,
+      changes: withUnplannedChanges(changes, unplannedChanges),
+      ...(newPlan.safety?.objects && { safetyScope: newPlan.safety }),
+    },
     source: sourceAddress(source),
     finish,
     savesWhileWriting: newPlan.holdsWriters === true || newPlan.needsNoSafetyBackup === true,

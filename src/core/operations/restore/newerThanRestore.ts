@@ -53,7 +53,7 @@ export async function newerThanRestoreLine(
   const newer: string[] = [];
   for (const path of paths.filter((planned) => written.has(planned))) {
     const current = now.find(path);
-    const asRestored = restored.find(path);
+    const asRestored = restored.find(record.renamed?.[path] ?? path);
     // `undoer` can't compare other kinds, and the cluster changes some of them by itself, such as health checks.
     const kind = (current ?? asRestored)?.kind ?? '';
     if (undo.kinds.includes(kind) && !(await areSame(undoer, current, asRestored)))
@@ -63,7 +63,7 @@ export async function newerThanRestoreLine(
   return warning(
     CODE,
     'Going back also discards changes that are newer than the restore',
-    `Changed after the restore: ${truncatedListText(newer)}. If you still need these values, copy them first.`,
+    `Changed after the restore: ${truncatedListText(newer)}. Copy these values if you still need them. The new safety backup has them too.`,
     { prominent: true },
   );
 }

@@ -1,6 +1,7 @@
 import { defined } from '../../util/defined';
 import { runBothOrCancel } from '../../util/concurrent';
 import { coreErrors } from '../../errors';
+import { SOME_OBJECTS_VERSION } from '../../model/manifest';
 import type { HostedRef, Inventory, RestoreChoices } from '../../model/model';
 import type {
   AnyRestorePlan,
@@ -79,11 +80,17 @@ async function readAndCompare(
   context: RunContext,
 ): Promise<Omit<RestorePlan, 'cluster' | 'system' | 'possible' | 'safetyBackup'>> {
   if (!restoresFromBackupFolder(deps.adapter)) throw notRestorableFromBackupFolderError(deps);
-  const options = { ...requested, known: await ifStillVerified(requested.known, source) };
+  const known = await ifStillVerified(requested.known, source);
 
   // 1. Read the cluster, and verify the backup.
-  const [current, report] = await readClusterAndSource(source, deps, options, context);
+  const [current, report] = await readClusterAndSource(
+    source,
+    deps,
+    { ...requested, known },
+    context,
+  );
   const { content, damage } = report;
+  const options = { ...requested, known, choices: withOwnSelection(requested.choices, content) };
 
   // 2. Let the cluster type decide what the restore changes.
   const savesFirst = options.safetyBackup && damage === undefined;
@@ -149,6 +156,15 @@ async function readAndCompare(
     }),
     fingerprint: report.fingerprint,
   };
+}
+
+/** A safety backup of single objects must never replace the whole cluster, so without a selection it has its own. */
+function withOwnSelection(
+  choices: RestoreChoices | undefined,
+  { manifestVersion, leftOut }: SnapshotReport,
+): RestoreChoices | undefined {
+  if (manifestVersion !== SOME_OBJECTS_VERSION) return choices;
+  return { ...choices, only: choices?.only ?? leftOut?.scope?.only ?? [] };
 }
 
 /** Reads both at the same time. A backup that the `known` plan has verified is not read again. */

@@ -12,7 +12,7 @@ import type { ClusterDependencies } from '../../ports';
 import { readLimited } from '../../util/chunks';
 import { defined } from '../../util/defined';
 import type { RestoreResult } from './preparedRestore';
-import { ALL_SAVED_TABLES, exactly, type Revert } from './revert';
+import { ALL_SAVED_TABLES, exactly, type Revert, writtenId } from './revert';
 
 const MAX_PLAIN_BYTES = 256 * 1024 ** 2;
 
@@ -130,6 +130,8 @@ export interface WayBack {
   revert?: Revert | undefined;
   /** The ID of the backup that was restored. It shows which objects were changed afterwards. */
   restored?: string | undefined;
+  /** For each object that got a new name: the path that was written, and its path in that backup. */
+  renamed?: Record<string, string>;
 }
 
 /** Returns undefined unless this is the safety backup of a recorded restore. */
@@ -142,13 +144,21 @@ export async function findWayBack(
   const record = records.findLast(
     ({ safetyBackup = '', canGoBack }) => canGoBack && [id, ...previousIds].includes(safetyBackup),
   );
+  const details = record && (await readDetails(reader, record));
   const found = record
-    ? { ...(await readDetails(reader, record)), restored: record.backup }
+    ? { ...details, restored: record.backup }
     : await fromManifest(inManifest, reader);
   // A backup of tables has only what was overwritten, so it needs no record.
   const ofTables = format === TABLES_FORMAT ? { choices: ALL_SAVED_TABLES, stays: [] } : undefined;
   const revert = found?.revert ?? ofTables;
-  return revert ? { revert: revertTo(id, revert), restored: found?.restored } : found && {};
+  if (revert === undefined) return found && {};
+  const moved = details?.shown?.plan.changes?.filter(({ target }) => target !== undefined) ?? [];
+  const renamed = Object.fromEntries(moved.map((change) => [writtenId(change), change.id]));
+  return {
+    revert: revertTo(id, revert),
+    restored: found?.restored,
+    ...(moved.length > 0 && { renamed }),
+  };
 }
 
 /** Version 1.0 has recorded a restore in the manifest of its safety backup. */

@@ -55,6 +55,11 @@ export function revertOf(
   if (isHostedPlan(plan) || !plan.changes) return { by: 'restore', safetyBackup, stays: [] };
   const accept = acceptedAgain(plan.choices);
   const accepted = accept.length > 0 && { accept };
+  if (plan.safetyScope?.objects !== undefined) {
+    const paths = end.changes === undefined ? plan.safetyScope.objects : written.map(writtenId);
+    const choices = exactly({ conflict: 'replace', only: paths.map(selectorOfId), ...accepted });
+    return { by: 'restore', safetyBackup, stays: [], choices };
+  }
   const created = written.filter(({ action }) => action === 'create');
   const updated = written.filter(
     (change) =>
@@ -182,7 +187,7 @@ function writtenChanges(changes: readonly PlannedChange[], results?: readonly Ch
     .filter((change) => isActiveChange(change) && (byId?.has(change.id) ?? true));
 }
 
-function writtenId(change: PlannedChange): string {
+export function writtenId(change: PlannedChange): string {
   if (hasPath(change)) return change.path;
   const { id, name, target } = change;
   return target !== undefined && id.endsWith(name) ? id.slice(0, -name.length) + target : id;

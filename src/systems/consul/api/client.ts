@@ -1,4 +1,3 @@
-import type { Readable } from 'node:stream';
 import type * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import {
@@ -7,6 +6,7 @@ import {
   rewordError,
   type ClusterBackupError,
 } from '../../../core/errors';
+import { backOffMs, retry } from '../../../core/util/retry';
 import {
   HttpClient,
   HttpStatusError,
@@ -16,79 +16,14 @@ import {
   type HttpUpload,
 } from '../../shared/http/client';
 import type { ConsulTarget } from './connection';
+import { countJsonItems } from './jsonList';
 import { consulErrors, START_NEW_SERVERS } from '../errors';
 
 const LIST_ADDRESSES = '"address" can be a list of servers.';
-const QUOTE = 0x22;
-const BACKSLASH = 0x5c;
-const COMMA = 0x2c;
-const OPEN = [0x5b, 0x7b];
-const CLOSE = [0x5d, 0x7d];
-const NULL = 'null';
-/** The limit for a list that is only counted: about ten million key names. */
-const MAX_LIST_BYTES = 1024 ** 3;
-
-/**
- * Counts the items of a streamed JSON array or object in constant memory. `null` counts as an empty list.
- *
- * @returns undefined for other JSON, or if the input is incomplete or has trailing data
- * @throws the error of the stream
- */
-export async function countJsonItems(stream: Readable): Promise<number | undefined> {
-  let depth = 0;
-  let inString = false;
-  let escaped = false;
-  let commas = 0;
-  let hasItems = false;
-  let closed = false;
-  let topLevelText = '';
-
-  for await (const chunk of stream as AsyncIterable<Uint8Array>) {
-    for (let at = 0; at < chunk.length; at++) {
-      if (escaped) {
-        escaped = false;
-        continue;
-      }
-      if (inString) {
-        // Most of a list is strings, and `indexOf` skips them many times faster than this loop.
-        const quote = chunk.indexOf(QUOTE, at);
-        const end = quote < 0 ? chunk.length : quote;
-        if (quote < 0) escaped = endsInEscape(chunk, at, end);
-        else inString = endsInEscape(chunk, at, end);
-        at = end;
-        continue;
-      }
-      const byte = chunk[at] ?? 0;
-      if (byte <= 0x20) continue;
-      if (OPEN.includes(byte)) {
-        if (closed) return undefined;
-        if (depth === 1) hasItems = true;
-        depth++;
-      } else if (CLOSE.includes(byte)) {
-        depth--;
-        closed = depth === 0;
-      } else if (depth === 0) {
-        if (topLevelText.length < NULL.length) topLevelText += String.fromCharCode(byte);
-        else return undefined;
-      } else if (byte === COMMA) {
-        if (depth === 1) commas++;
-      } else {
-        if (depth === 1) hasItems = true;
-        inString = byte === QUOTE;
-      }
-    }
-  }
-  if (!closed) return topLevelText === NULL ? 0 : undefined;
-  if (topLevelText !== '' || inString) return undefined;
-  return hasItems ? commas + 1 : 0;
-}
-
-/** Whether a range ends with an odd number of backslashes. */
-function endsInEscape(bytes: Uint8Array, start: number, end: number): boolean {
-  let first = end;
-  while (first > start && bytes[first - 1] === BACKSLASH) first--;
-  return (end - first) % 2 === 1;
-}
+/** The limit for a list that is streamed: more than a Consul server can store. */
+const MAX_LIST_BYTES = 8 * 1024 ** 3;
+/** How long one request waits for Consul's rate limit. */
+const RATE_LIMIT_WAIT_MS = 20_000;
 
 interface ConsulRequestOptions {
   signal: AbortSignal;
@@ -141,7 +76,7 @@ export class ConsulClient {
     schema: T,
     options: ConsulRequestOptions,
   ): Promise<{ items: z.infer<T>; filtered: boolean }> {
-    const { text, headers } = await this.#translateErrors(options, () =>
+    const { text, headers } = await this.#withinRateLimit(options, () =>
       this.#http.getText(this.#request(path, options)),
     );
     let value: unknown;
@@ -155,14 +90,23 @@ export class ConsulClient {
     return { items: parsed.data, filtered: isFiltered(headers) };
   }
 
-  /** Counts a list without keeping it. @throws `consul.*`, `http.*` */
-  async count(path: string, options: ConsulRequestOptions): Promise<ListCount> {
+  /**
+   * Counts a list without keeping it.
+   *
+   * @param onItem gets the JSON of each item
+   * @throws `consul.*`, `http.*`
+   */
+  async count(
+    path: string,
+    options: ConsulRequestOptions,
+    onItem?: (text: string) => void,
+  ): Promise<ListCount> {
     const request = this.#request(path, { accept: [404], ...options });
-    const reply = await this.#translateErrors(options, () =>
+    const reply = await this.#withinRateLimit(options, () =>
       this.#http.get({ ...request, maxBytes: MAX_LIST_BYTES }),
     );
     const index = Number(reply.headers['x-consul-index']);
-    const count = await countJsonItems(reply.body);
+    const count = await countJsonItems(reply.body, reply.status === 404 ? undefined : onItem);
     if (count === undefined && reply.status !== 404) throw this.#notConsulError(path, 'no list');
     return {
       count: reply.status === 404 ? 0 : (count ?? 0),
@@ -181,10 +125,10 @@ export class ConsulClient {
   /** Gets a small response as text. Status 404 is not an error. @throws `consul.*`, `http.*` */
   getText(path: string, options: ConsulRequestOptions): Promise<{ status: number; text: string }> {
     const request = this.#request(path, { accept: [404], ...options });
-    return this.#translateErrors(options, () => this.#http.getText(request));
+    return this.#withinRateLimit(options, () => this.#http.getText(request));
   }
 
-  /** Sends a write, without retries. @throws `consul.*`, `http.*` */
+  /** Sends a write. It is repeated only if a rate limit has refused it. @throws `consul.*`, `http.*` */
   write(
     path: string,
     body: Buffer,
@@ -195,7 +139,7 @@ export class ConsulClient {
       contentType: 'application/json',
       ...defined({ method: options.method }),
     };
-    return this.#translateErrors(options, () =>
+    return this.#withinRateLimit(options, () =>
       this.#http.put({ ...this.#request(path, options), ...sent }),
     );
   }
@@ -290,6 +234,16 @@ export class ConsulClient {
       signal,
       ...defined({ accept, headersTimeout }),
     };
+  }
+
+  /** Consul checks its rate limits before it does anything, so a write may be repeated too. */
+  #withinRateLimit<T>(options: ConsulRequestOptions, send: () => Promise<T>): Promise<T> {
+    const deadline = performance.now() + RATE_LIMIT_WAIT_MS;
+    const pauseAfter = (error: unknown, failures: number) =>
+      hasCode(error, 'consul.rateLimited') && performance.now() < deadline
+        ? backOffMs(100, Math.min(failures, 5))
+        : undefined;
+    return retry(() => this.#translateErrors(options, send), pauseAfter, options.signal);
   }
 
   async #translateErrors<T>(options: ConsulRequestOptions, send: () => Promise<T>): Promise<T> {

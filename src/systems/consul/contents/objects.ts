@@ -16,7 +16,10 @@ const EMPTY = Buffer.alloc(0);
 /** @param record including the type byte */
 export function keyObject(record: Buffer): WalkedObject {
   const fields = fieldsOf(decodeMsgpack(record, 1).value);
-  const path = keyPath(bytesOf(fields['Key']), fields);
+  return keyObjectOf(keyPath(bytesOf(fields['Key']), fields), fields);
+}
+
+export function keyObjectOf(path: string, fields: RecordFields): WalkedObject {
   const value = bytesOf(fields['Value']);
   const facts = factsOf(fields, KEY_FACTS);
   // The session of a lock is not part of the content.
@@ -53,6 +56,15 @@ export const exportKey: NonNullable<WalkSummary['exportObject']> = ({
  */
 export function recordObject(record: Buffer): WalkedObject {
   const { path, kind, value } = decodeRecord(record);
+  return recordObjectOf(path, value, kind);
+}
+
+/** @param kind default: the last part of the path's top folder, such as `config` or `policy` */
+export function recordObjectOf(
+  path: string,
+  value: RecordFields,
+  kind = /^(?:acl\/)?([^/]*)/.exec(path)?.[1] ?? '',
+): WalkedObject {
   const { CreateIndex: _, ModifyIndex: __, ...rest } = value;
   // Only in configuration entries can zero mean something other than "not set".
   const plain = toApiJson(rest, { zeros: kind === 'config', free: false }) ?? {};

@@ -6,11 +6,10 @@ import { polling, retry } from '../../../core/util/retry';
 import { caRootsSchema } from '../api/apiSchemas';
 import type { ConsulClient } from '../api/client';
 import { hasExternalCa } from '../needs';
-import { ObjectWriter } from './objectWriter';
+import { transact } from '../keys/transaction';
 
 /** Errors that are temporary after a restore. */
-export const TRANSIENT =
-  /^(http\.(unreachable|reset|cut|timeout)|consul\.(noLeader|serverError|rateLimited))$/;
+export const TRANSIENT = /^(http\.(unreachable|reset|cut|timeout)|consul\.(noLeader|serverError))$/;
 /** The token, or a proxy, does not allow the request. That says nothing about the cluster. */
 const NOT_ALLOWED = /^consul\.(denied|notConsul)$/;
 const MESH_DISABLED = /Connect must be enabled/i;
@@ -40,9 +39,13 @@ export async function checkWrite(
   { signal, log }: RunContext,
 ): Promise<RestoreCheck> {
   const check = { name: 'Test write', expected: 1 };
-  const entry = { key: `cluster-backup/${randomUUID()}`, value: Buffer.alloc(0), flags: 0 };
+  const write = async () => {
+    const step = { Verb: 'cas', Key: `cluster-backup/${randomUUID()}`, Index: 1 } as const;
+    const refusal = (await transact(client, [step], signal)).refused.get(0);
+    if (refusal !== undefined) throw refusal;
+  };
   try {
-    await retry(() => new ObjectWriter(client).writeKey(entry, 1, signal), RETRIES, signal);
+    await retry(write, RETRIES, signal);
     return { ...check, found: 1 };
   } catch (cause) {
     throwIfCancelled(signal);

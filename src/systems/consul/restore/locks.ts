@@ -9,7 +9,8 @@ import { sessionsSchema } from '../api/apiSchemas';
 import { type ConsulClient, unlessDenied } from '../api/client';
 import { listFact } from '../snapshot/report';
 import type { ConsulStatus } from '../status';
-import { ObjectWriter } from './objectWriter';
+import { readKey } from '../keys/readKeys';
+import { transact } from '../keys/transaction';
 import { type LiveObjects, splitIdAndName } from './restoreSnapshot';
 
 const MAX_PARALLEL_REQUESTS = 6;
@@ -38,10 +39,9 @@ export async function readReturningLocks(
   const locks: ReturningLocks = { abandoned: [], doubtful: [] };
   const endless = new Set(listFact(facts, 'endlessLocks'));
   const entries = [...endless, ...listFact(facts, 'expiringLocks')];
-  const writer = new ObjectWriter(client);
   const holders = await mapLimited(entries, MAX_PARALLEL_REQUESTS, (entry) =>
     unlessDenied(
-      writer.readKey(splitIdAndName(entry)[1], signal).then((key) => key?.Session ?? ''),
+      readKey(client, splitIdAndName(entry)[1], signal).then((key) => key?.Session ?? ''),
     ),
   );
   entries.forEach((entry, position) => {
@@ -139,7 +139,13 @@ async function release(
         if (!hasCode(error, 'consul.denied')) throw error;
       });
   }
-  await new ObjectWriter(client).unlockKey(key, session, signal);
+  const found = await readKey(client, key, signal);
+  if (found?.Session !== session) return;
+  // Without its value and flags, the key would lose them.
+  const { Value, Flags } = found;
+  const step = { Verb: 'unlock', Key: key, Value, Flags, Session: session } as const;
+  const refusal = (await transact(client, [step], signal)).refused.get(0);
+  if (refusal !== undefined) throw refusal;
 }
 
 function locksText(locks: readonly Lock[]): string {

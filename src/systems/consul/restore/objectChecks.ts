@@ -1,21 +1,22 @@
 // The checks before single objects are written. A restore of single objects and an undo both use them.
+import type { RestoreChoices } from '../../../core/model/model';
 import type { PlanLine } from '../../../core/model/plan';
 import { blocker } from '../../../core/model/planLines';
 import type { SnapshotReport } from '../../../core/ports';
 import type { ConsulClient } from '../api/client';
+import { enterpriseLines } from '../records/enterprise';
+import { permissionFor } from '../records/permissions';
 import { readStatus } from '../status';
-import { firstRefusedOfMany } from '../testAccess';
+import { firstRefused, isAllowed } from '../testAccess';
 import { otherClusterItems } from './restorePlan';
 
 export const DENIED_CODE = 'consul.denied';
-export const NOT_UTF8_REASON =
-  'Its name is not valid UTF-8. Consul accepts that only in a complete snapshot.';
 
-/** A key by its name, or another object by its JSON. */
-export type WrittenObject = { key: string } | { json: Readonly<Record<string, unknown>> };
-
-/** The configuration entries that `service = "write"` allows (agent/structs/config_entry*.go, CanWrite). */
-const SERVICE_ENTRY = /^service-(defaults|resolver|splitter|router)$/;
+/** The names of keys, and the JSON of other objects. */
+interface WrittenObjects {
+  keys: readonly string[];
+  records: readonly Readonly<Record<string, unknown>>[];
+}
 
 /**
  * Returns the lines of a plan that writes or deletes these objects. Changes nothing.
@@ -24,12 +25,15 @@ const SERVICE_ENTRY = /^service-(defaults|resolver|splitter|router)$/;
  */
 export async function objectPlanLines(
   client: ConsulClient,
-  objects: readonly WrittenObject[],
+  objects: WrittenObjects,
   backups: readonly SnapshotReport[],
+  { accept }: Pick<RestoreChoices, 'accept'>,
   signal: AbortSignal,
 ): Promise<PlanLine[]> {
+  const writesAny = objects.keys.length + objects.records.length > 0;
   return [
     ...(await deniedLines(client, objects, signal)),
+    ...(writesAny ? await enterpriseLines(client, accept, signal) : []),
     ...(await otherClusterLines(client, backups, signal)),
   ];
 }
@@ -45,41 +49,35 @@ async function otherClusterLines(
   return [...new Map(lines.map((line) => [line.title, line])).values()];
 }
 
-/** Asked beforehand, because Consul hides an intention that the token may not read, instead of refusing. */
+/** Asked beforehand, because Consul hides a key or an intention that the token may not read, instead of refusing. */
 async function deniedLines(
   client: ConsulClient,
-  objects: readonly WrittenObject[],
+  { keys, records }: WrittenObjects,
   signal: AbortSignal,
 ): Promise<PlanLine[]> {
-  const needed = objects.flatMap((object) => permissionFor(object) ?? []);
+  const prefix = { Resource: 'key', Segment: commonFolder(keys), Access: 'write-prefix' };
+  const mayWriteAll = keys.length === 0 || (await isAllowed(client, prefix, signal));
+  const needed = [
+    ...(mayWriteAll ? [] : keys.map(keyPermission)),
+    ...records.flatMap((record) => permissionFor(record) ?? []),
+  ];
   const asked = needed.map(({ Resource, Segment }) => ({ Resource, Segment, Access: 'write' }));
-  const refused = needed[await firstRefusedOfMany(client, asked, signal)];
+  const refused = needed[await firstRefused(client, asked, signal)];
   if (refused === undefined) return [];
   const { subject, rule } = refused;
   const next = `Use a token whose policy has ${rule}.`;
   return [blocker(DENIED_CODE, `The token may not write ${subject}`, next)];
 }
 
-/** Returns undefined if the permission depends on Consul's version. A refused write then names it. */
-function permissionFor(object: WrittenObject) {
-  if ('key' in object) {
-    const rule = 'key = "write" for the selected keys';
-    return { Resource: 'key', Segment: object.key, subject: `the key "${object.key}"`, rule };
+function keyPermission(key: string) {
+  const rule = 'key = "write" for the selected keys';
+  return { Resource: 'key', Segment: key, subject: `the key "${key}"`, rule };
+}
+
+function commonFolder(keys: readonly string[]): string {
+  let folder = keys[0] ?? '';
+  for (const key of keys) {
+    while (!key.startsWith(folder)) folder = folder.replace(/[^/]*\/?$/, '');
   }
-  const { Kind, Name, DestinationName } = object.json;
-  const destination = Kind === 'service-intentions' ? Name : DestinationName;
-  if (typeof destination === 'string') {
-    const subject = `the intentions of the service "${destination}"`;
-    const rule = 'intentions = "write" for that service';
-    return { Resource: 'intention', Segment: destination, subject, rule };
-  }
-  if (typeof Kind !== 'string' || typeof Name !== 'string' || !SERVICE_ENTRY.test(Kind))
-    return undefined;
-  const subject = `the configuration entry ${Kind}/${Name}`;
-  return {
-    Resource: 'service',
-    Segment: Name,
-    subject,
-    rule: 'service = "write" for that service',
-  };
+  return folder;
 }

@@ -4,6 +4,7 @@ import {
   detectStateProduct,
   mayBeDamagedArchive,
 } from '../../shared/raft/product';
+import { isSavedObjects, SAVED_OBJECTS_KIND } from '../safety/layout';
 
 /** The format of `consul snapshot save`, including Enterprise: a gzipped tar with `state.bin`. */
 export const consulFormatInfo: FormatInfo = {
@@ -13,6 +14,7 @@ export const consulFormatInfo: FormatInfo = {
   fallbackFor: ['gzip', 'any'],
   editors: ['clusterBackup.snapshot', 'clusterBackup.raftState'],
   identify(head) {
+    if (isSavedObjects(head)) return SAVED_OBJECTS_KIND;
     if (detectStateProduct(head) === 'consul') {
       return { id: 'consulState', title: "state.bin of a Consul server's Raft folder" };
     }

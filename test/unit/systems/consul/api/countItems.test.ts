@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import * as fc from 'fast-check';
-import { countJsonItems } from '../../../../../src/systems/consul/api/client';
+import { countJsonItems } from '../../../../../src/systems/consul/api/jsonList';
 
 function inPieces(text: string, size: number): Readable {
   const bytes = Buffer.from(text);
