@@ -71,6 +71,7 @@ export const dockerPlanCodes = {
     undoWithoutCheck: 'Docker has no check-and-set for deleting.',
     unknownProgram: 'A name in `withoutContainers` matches no service or container.',
     unnamedDeleted: 'Services lose their volumes without a name with their containers.',
+    unnamedNotRestored: 'Services would start with empty volumes in place of those without a name.',
   },
   answers: {
     compareVolumes: 'Which existing volumes are compared: `all` or `none`.',
@@ -81,7 +82,6 @@ export const dockerPlanCodes = {
     'node:': 'The machine that takes the place of this one.',
     pause: 'The longest pause of an incremental backup, in seconds.',
     pinPorts: '`yes` publishes the same ports as in the backup.',
-    rehearsal: 'Rehearsals set it. It leaves out containers and folders.',
     runFinished: '`yes` runs the jobs, services and containers again that had finished.',
     stripDigest: '`yes` uses the tags of images without their digests.',
     withoutContainers:

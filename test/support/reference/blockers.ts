@@ -6,7 +6,7 @@ A blocker stops a [restore](../swarm.md#restore) before it changes anything. Som
 | Code | Problem | With \`--accept\` |
 | --- | --- | --- |
 | \`payloadMissing\`, \`payloadUnusable\` | A secret needs a value: not empty, up to 511,999 bytes | |
-| \`imageMissing\` | Nodes lack the image, and its registry does not provide it or needs a login | The service is created, and its tasks wait |
+| \`imageMissing\` | Nodes lack the image or its build, or its registry needs a login | The service is created. Its tasks run the tag's build, or wait |
 | \`nodeLabelGone\` | No node meets a constraint | The service is created, and its tasks wait |
 | \`nodeMissing\` | The node or its engine is gone: \`--answer node:OLD=NEW\` | |
 | \`volumeInUse\` | Something that a restore can't stop uses the data, such as a \`--rm\` container | Files are added, and other files are kept |

@@ -1,15 +1,15 @@
 import type { RestoreChoices } from '../../../core/model/model';
 import type { Definition } from '../archive/layout';
-import { answeredYes, cannotRestore, BLOCKER_CODES, type Decision } from './model';
+import { cannotRestore, BLOCKER_CODES, type Decision } from './model';
 
 /**
  * The answer with which a rehearsal skips containers, their networks and their mounted files. Its containers could reach
- * what the real ones use, and the files would be written on this machine.
+ * what the real ones use, and the files would be written on this machine. It is not for users, so `planCodes.ts` lacks it.
  */
 export const REHEARSAL = 'rehearsal';
 
 export function isRehearsal(choices: RestoreChoices): boolean {
-  return answeredYes(choices, REHEARSAL);
+  return choices.answers?.[REHEARSAL] === 'yes';
 }
 
 /** Returns the decision for an object that a rehearsal skips, or undefined if it is not skipped. */

@@ -164,7 +164,8 @@ describe('The values of secrets, dumps and images @repeatable', function () {
     await engine.docker('secret', 'rm', 'password');
     await engine.docker('secret', 'create', 'password', file);
     await createService(engine, 'web', ['--secret', 'password']);
-    const { out } = await run('restore', id, '--only', 'secret/password', '--yes');
+    const { out, code } = await run('restore', id, '--only', 'secret/password', '--yes');
+    assert.equal(code, 4, out);
     assert.match(out, /Created again since the backup: secret\/password/);
     assert.doesNotMatch(out, /already matches/);
     const [, command = ''] = /secrets and services: cluster-backup (.+)/.exec(out) ?? [];

@@ -136,10 +136,12 @@ for (const imageStore of ['classic', 'containerd'] as const) {
       await assertServicePulls();
     });
 
-    it('says what a further node lacks if a service is created without a login', async () => {
+    it('creates a service without its login only if that is accepted', async () => {
       await engine.docker('service', 'rm', 'web');
-      const text = await restores(['--only', 'service/web'], noLogin);
+      const { code, text } = await restore(['--only', 'service/web'], noLogin);
+      assert.equal(code, 3, text);
       assert.match(text, /a node that joins later can't pull it\. .* `docker login /);
+      await restores(['--only', 'service/web', '--accept', 'imageMissing'], noLogin);
     });
 
     it("hands a credential helper's login to a service that it updates", async () => {

@@ -133,6 +133,20 @@ for (const imageStore of ['classic', 'containerd'] as const) {
       assert.deepEqual(await running(), ['bad']);
     });
 
+    if (imageStore === 'classic') {
+      it('gives a service the newer build of another only if that is accepted', async () => {
+        await build('newer');
+        await engine.docker('service', ...CREATE_SERVICE.with(2, '--name=shop_worker'));
+        await waitFor('the worker', async () => (await tasksOf('shop_worker'))[0], WAIT);
+        const backup = await backUp();
+        await engine.docker('service', 'rm', 'shop_web');
+        await waitFor('no task', async () => !(await tasksOf('shop_web'))[0] || undefined, WAIT);
+        assert.match(await exits(3, 'restore', backup, '--yes'), /an older build of app:1/);
+        await exits(0, 'restore', backup, '--yes', '--accept=imageMissing');
+        assert.deepEqual(await running(), ['newer']);
+      });
+    }
+
     if (imageStore === 'containerd') {
       it('is not green if the build that runs is dropped, and blocks its restore', async () => {
         await build('dropped');

@@ -29,7 +29,9 @@ function obstacleOf(image: string, service: string, input: Input): string | unde
   if (typeof state !== 'object' || storedByName(image, input.source.manifest)) return undefined;
   const { engines, loginAdvice } = state;
   if (!exists(service, input)) {
-    if (engines === 'all') return undefined;
+    // Docker pins the digest of a private image only for a service that gets a login.
+    if (engines === 'all')
+      return image === withoutDigest(image) ? undefined : laterNodeText(loginAdvice);
     const where = engines === 'none' ? 'on no engine' : 'not on all nodes';
     return `The image ${image} is ${where}. ${loginAdvice}${advice}`;
   }
@@ -37,16 +39,21 @@ function obstacleOf(image: string, service: string, input: Input): string | unde
   return `The image ${image} is on no engine. ${loginAdvice} If you accept this, the service keeps the login that it has.${advice}`;
 }
 
-/** Says that a service is created without the login that a further node would need. */
+function laterNodeText(loginAdvice: string): string {
+  return `Each node has its image, but a node that joins later can't pull it. ${loginAdvice}`;
+}
+
+/** Says that a service is created without a login. Without a digest, the backup does not show that it had one. */
 export function serviceLoginNote(
   image: string | undefined,
   service: string,
   input: Input,
 ): string | undefined {
-  const state = input.facts.images.get(image ?? '');
+  if (image === undefined || image !== withoutDigest(image)) return undefined;
+  const state = input.facts.images.get(image);
   if (typeof state !== 'object' || state.engines !== 'all') return undefined;
-  if (exists(service, input) || storedByName(image ?? '', input.source.manifest)) return undefined;
-  return `Each node has its image, but a node that joins later can't pull it. ${state.loginAdvice}`;
+  if (exists(service, input) || storedByName(image, input.source.manifest)) return undefined;
+  return laterNodeText(state.loginAdvice);
 }
 
 /** An update without a login keeps that of the service, which the engine does not report. */

@@ -160,7 +160,7 @@ export function restorePlanNotices(
     ...secretNotices(changes),
     ...projectFileNotices(input, changes),
     ...serviceNotices(input, services),
-    ...lostDataNotices(changes, input.target),
+    ...lostDataNotices(changes, input),
   ];
 }
 

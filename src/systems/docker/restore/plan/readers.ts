@@ -1,5 +1,5 @@
 import type { PlannedChange, PlanLine } from '../../../../core/model/plan';
-import { warning } from '../../../../core/model/planLines';
+import { info, warning } from '../../../../core/model/planLines';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { truncatedListText } from '../../../../text/figures';
 import { readerLines } from '../../../shared/readerLines';
@@ -69,10 +69,20 @@ function recreatedSecretLines(changes: readonly PlannedChange[], input: PlanInpu
   };
   const kept = "The present value is kept, and can't be compared. It may differ from the backup.";
   const title = `Created again since the backup: ${idsText(recreated)}`;
-  if (services.length === 0) return [warning('core.afterRestore', title, kept)];
-  const advice = `To use the backup's value, replace ${idsText(stored)} together with ${idsText(services)}.`;
-  const instead = [{ action: 'Replace Secrets and Services', choices }];
-  return [warning('core.afterRestore', title, `${kept} ${advice}`, { instead })];
+  const { conflict, conflicts } = input.choices;
+  const undecided = recreated.filter(({ id }) => (conflicts?.[id] ?? conflict) !== 'skip');
+  const hasOffer = services.length > 0;
+  const sentences = [
+    kept,
+    hasOffer &&
+      `To use the backup's value, replace ${idsText(stored)} together with ${idsText(services)}.`,
+    undecided.length > 0 && `If the present value is right, leave out ${idsText(undecided)}.`,
+  ];
+  const detail = sentences.filter(Boolean).join(' ');
+  const offer = hasOffer ? { instead: [{ action: 'Replace Secrets and Services', choices }] } : {};
+  return undecided.length === 0
+    ? [info('core.afterRestore', title, detail, offer)]
+    : [warning('core.afterRestore', title, detail, { ...offer, isLack: true })];
 }
 
 /** Only restored services use a config or secret under its new name. */

@@ -36,7 +36,9 @@ const LINES_IN_UNDO: Readonly<Record<string, Partial<PlanLine> | false>> = {
   },
   'swarm.engineVersion': { detail: 'An older engine may ignore newer settings.' },
   'swarm.containersReplaced': { title: 'Containers of the services are replaced or deleted' },
-  'swarm.unnamedDeleted': { destructive: true },
+  // An undo restores no data, and saves these volumes in a backup of their own.
+  'swarm.unnamedDeleted': { severity: 'warning' },
+  'swarm.unnamedNotRestored': false,
 };
 
 const NEXT_STEPS: Readonly<Record<string, string>> = {

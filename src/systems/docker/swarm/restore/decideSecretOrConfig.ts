@@ -98,12 +98,18 @@ export function isRecreatedSecret(id: string, { source, target }: PlanInput): bo
   return saved.value.ID !== undefined && live !== undefined && valueIdOf(saved) !== valueIdOf(live);
 }
 
-/** After a restore has given the backup's value a new name, no task may be left to ask about the other value. */
+/**
+ * A value that no task shows counts as another one if the user replaces what differs, or if an earlier restore has
+ * given the backup's value a new name.
+ */
 function hasOtherValue({ id, name }: Definition, planning: Planning): boolean {
   const stored = planning.source.secrets[id];
   if (stored === undefined || !isRecreatedSecret(id, planning)) return false;
-  const compared = planning.facts.secrets?.get(id);
+  const { facts, choices } = planning;
+  const compared = facts.secrets?.get(id);
   if (compared !== undefined) return compared === 'differs';
+  // The first draft of a plan has asked no task yet.
+  if (facts.secrets !== undefined && conflictPolicyOf(choices, id) === 'replace') return true;
   return planning.findLive('secret', nameByContent(name, stored)) !== undefined;
 }
 

@@ -1,8 +1,9 @@
 import { stopsOf } from '../../../../core/model/changeGuards';
 import type { PlannedChange, RestorePlanItem } from '../../../../core/model/plan';
-import { info, warning } from '../../../../core/model/planLines';
+import { applicableLines, blocker, info, unlessAccepted } from '../../../../core/model/planLines';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
-import type { LiveVolume, RestoreTarget } from '../../changes/model';
+import type { LiveVolume, PlanInput, RestoreSource, RestoreTarget } from '../../changes/model';
+import { isSamePath, isScratchVolume } from '../../changes/unnamed';
 import { findDefinition } from '../../archive/layout';
 import { isFinished } from '../../objects/serviceMode';
 
@@ -27,14 +28,12 @@ export function lostVolumes(
 /** Reports the data that is deleted with replaced containers, which the changes do not show. */
 export function lostDataNotices(
   changes: readonly PlannedChange[],
-  target: RestoreTarget,
+  { source, target, choices }: Pick<PlanInput, 'source' | 'target' | 'choices'>,
 ): RestorePlanItem[] {
   const services = replacedServices(changes);
   if (services.length === 0) return [];
   const lost = services.flatMap((service) =>
-    (target.unnamedVolumes?.get(service) ?? []).map(
-      ({ path, node }) => `${service} at ${path} on ${node}`,
-    ),
+    (target.unnamedVolumes?.get(service) ?? []).map((volume) => ({ ...volume, service })),
   );
   const files = 'Files that the containers wrote outside of volumes are deleted, too.';
   if (lost.length === 0) {
@@ -53,11 +52,48 @@ export function lostDataNotices(
       ),
     ];
   }
-  return [
-    warning(
+  const unrestored = lost.filter((volume) => !endsAsInBackup(volume, changes, source));
+  return applicableLines(
+    info(
       'swarm.unnamedDeleted',
       'Services lose their volumes without a name with their containers',
-      `${lost.join('; ')}. ${files}`,
+      `${mountsText(lost)}. ${files}`,
+      { destructive: true },
     ),
-  ];
+    unrestored.length > 0 &&
+      unlessAccepted(
+        blocker(
+          'swarm.unnamedNotRestored',
+          'Services would start with empty volumes',
+          `${mountsText(unrestored)}. These have no name, and are not restored. Restore the services together with them from a backup that has them, or accept this.`,
+          { acceptable: true },
+        ),
+        choices.accept,
+      ),
+  );
+}
+
+type LostVolume = LiveVolume & { service: string };
+
+function mountsText(volumes: readonly LostVolume[]): string {
+  return volumes.map(({ service, path, node }) => `${service} at ${path} on ${node}`).join('; ');
+}
+
+/** A written service gets the volumes that the backup has for it. One that is only stopped gets empty ones. */
+function endsAsInBackup(
+  { service, path }: LostVolume,
+  changes: readonly PlannedChange[],
+  source: RestoreSource,
+): boolean {
+  const { parts, volumes } = source.manifest;
+  const written = changes
+    .filter(isActiveChange)
+    .find(({ kind, name, target = name }) => kind === 'service' && target === service);
+  if (written !== undefined) return written.action === 'delete' || parts.includes('volumes');
+  return volumes.some(
+    ({ id, mountedBy }) =>
+      mountedBy?.service === service &&
+      isSamePath(mountedBy.path, path) &&
+      isScratchVolume(id, source),
+  );
 }

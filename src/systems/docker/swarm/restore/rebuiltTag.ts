@@ -46,6 +46,8 @@ export function decideTag(service: Definition, target: string, planning: Plannin
   const moves = possible.filter(({ current }) => mayMove || current === undefined);
 
   const reasons = [
+    losesBuild &&
+      `It ran an older build of ${tag} than another service, and a tag refers to only one build. Leave out one of these services.`,
     lacking.length > 0 &&
       `The build of ${tag} that it ran is neither in the backup nor on ${shortListText(lacking)}.`,
     unreached.length > 0 &&
@@ -65,15 +67,11 @@ export function decideTag(service: Definition, target: string, planning: Plannin
   const differs = isOtherAccepted
     ? !isClone && taken.some((node) => possible.includes(node))
     : runsOther || taken.length > 0;
-  const notes = [
-    moves.length > 0 && moveText(tag, moves, service, planning),
-    losesBuild && `It ran an older build of ${tag} than another service, and gets the newer build.`,
-  ];
   return {
     difference: differs ? `Image (another build of ${tag})` : undefined,
     blockers: reasons.length > 0 ? [{ code, acceptable: true, reason }] : [],
     moves,
-    note: notes.filter(Boolean).join(' ') || undefined,
+    note: moves.length > 0 ? moveText(tag, moves, service, planning) : undefined,
   };
 }
 

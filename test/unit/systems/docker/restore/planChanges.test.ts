@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { askedValueOf } from '../../../../../src/core/model/changeGuards';
 import type { RestoreChoices } from '../../../../../src/core/model/model';
+import type { PlannedChange } from '../../../../../src/core/model/plan';
 import { lostDataNotices } from '../../../../../src/systems/docker/swarm/restore/lostData';
 import { planObjects } from '../../../../../src/systems/docker/restore/plan/planner';
 import type { VolumeState } from '../../../../../src/systems/docker/changes/model';
@@ -265,13 +266,39 @@ describe('the plan of a swarm restore', () => {
       assert.match(plan?.reason ?? '', /The service db is stopped/);
       const unnamed = { node: 'node1', name: 'a'.repeat(64), path: '/cache' };
       const live = inUse({ unnamedVolumes: new Map([['db', [unnamed]]]) });
-      const [item] = lostDataNotices(plan === undefined ? [] : [plan], live);
-      assert.equal(item?.severity, 'warning');
-      assert.match(item.detail ?? '', /db at \/cache on node1/);
+      const [item] = lostDataNotices(plan ? [plan] : [], { source, target: live, choices });
+      assert.deepEqual([item?.severity, item?.destructive], ['info', true]);
+      assert.match(item?.detail ?? '', /db at \/cache on node1/);
       // A container that belongs to no service must not be stopped.
       const both = new Map([['volume/node1/data', ['service db', 'container tool']]]);
       const other = planOf(source, inUse({ volumeUsers: both }), choices, { facts });
       assert.equal(other['volume/node1/data']?.code, 'volumeInUse');
+    });
+
+    it('refuses to empty an unnamed volume, unless the backup shows that this is right', () => {
+      const name = 'a'.repeat(64);
+      const saved = sourceWith({ volumes: [volume(name)], services: [service('db')] });
+      const id = `volume/node1/${name}`;
+      const unnamedVolumes = new Map([['db', [{ node: 'node1', name, path: '/data' }]]]);
+      const live = targetWith({ services: [service('db')] }, { unnamedVolumes });
+      const refusal = (change: object, parts: string[], fileBytes = 5, accept: string[] = []) => {
+        const volumes = [{ id, node: 'node1', mountedBy: { service: 'db', path: '/data' } }];
+        const manifest = { ...saved.manifest, parts, volumes };
+        const contents = new Map([[id, { fileBytes }]]);
+        const backup = { ...saved, manifest, contents } as unknown as typeof saved;
+        const changes = [{ action: 'update', chosen: true, ...change } as PlannedChange];
+        return lostDataNotices(changes, { source: backup, target: live, choices: { accept } }).find(
+          ({ code }) => code === 'swarm.unnamedNotRestored',
+        )?.severity;
+      };
+      const stopping = { id: 'volume/node1/other', kind: 'volume', name: 'other', stops: ['db'] };
+      const updating = { id: 'service/db', kind: 'service', name: 'db' };
+      assert.equal(refusal(stopping, ['volumes']), 'blocker');
+      assert.equal(refusal(stopping, ['volumes'], 5, ['swarm.unnamedNotRestored']), 'warning');
+      assert.equal(refusal(stopping, ['volumes'], 0), undefined);
+      assert.equal(refusal(updating, ['volumes']), undefined);
+      assert.equal(refusal(updating, ['definitions']), 'blocker');
+      assert.equal(refusal({ ...updating, action: 'delete' }, ['definitions']), undefined);
     });
 
     it('says that a volume in memory starts empty', () => {

@@ -12,8 +12,10 @@ import {
   targetWith,
 } from '../../../../support/swarm/restoring';
 
+/** No task has shown the value of a secret. */
+const facts = { images: new Map(), contents: new Map(), secrets: new Map() };
+
 function linesOf(source: RestoreSource, target: RestoreTarget, choices: RestoreChoices) {
-  const facts = { images: new Map(), contents: new Map() };
   const input = { source, target, facts, choices, payloads: {} };
   return readerNotices(planObjects(input), input);
 }
@@ -25,11 +27,25 @@ describe('A swarm secret that was created again since the backup', () => {
   const target = targetWith({ secrets: [{ ...secret('key'), ID: 'newer' }], services });
   const choices = { only: [{ kind: 'secret', name: 'key' }] };
 
-  it('gets a warning, without an offer if the backup lacks its value', () => {
+  it('makes the restore incomplete, without an offer if the backup lacks its value', () => {
     const [line] = linesOf(source, target, choices);
     assert.equal(line?.code, 'core.afterRestore');
     assert.equal(line.title, 'Created again since the backup: secret/key');
-    assert.equal(line.instead, undefined);
+    assert.deepEqual([line.isLack, line.instead], [true, undefined]);
+  });
+
+  it('is only noted if the user keeps it', () => {
+    const [line] = linesOf(source, target, { ...choices, conflicts: { 'secret/key': 'skip' } });
+    assert.deepEqual([line?.severity, line?.isLack], ['info', undefined]);
+  });
+
+  it('gives its services the value of the backup in a replacing restore', () => {
+    const plan = planOf(withValue, target, { conflict: 'replace' }, { facts });
+    assert.deepEqual(
+      [plan['secret/key']?.action, plan['service/web']?.action],
+      ['create', 'update'],
+    );
+    assert.deepEqual(linesOf(withValue, target, { conflict: 'replace' }), []);
   });
 
   it('is replaced together with its services by the offered plan', () => {
