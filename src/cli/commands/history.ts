@@ -1,12 +1,11 @@
 import type { Command } from 'commander';
 import { isStored } from '../../core/backups/backup';
-import { locationsOf } from '../../core/copies/copyAddress';
 import { type ObjectVersion, versionBefore } from '../../core/history/objectHistory';
 import { hasCode } from '../../core/errors';
 import type { Table } from '../../core/model/sheet';
 import { bytesText } from '../../text/figures';
 import { listBackupsOf } from '../lookup/clusterBackups';
-import { backupsWithCopiesIfNeeded } from '../lookup/searchedCopies';
+import { backupsWithCopiesIfNeeded, indexRequest } from '../lookup/searchedCopies';
 import { withSimilarPath } from '../lookup/missingPath';
 import { EXIT } from '../cliErrors';
 import { requireCluster } from '../configuration';
@@ -55,18 +54,12 @@ export function historyCommand(program: Command, withCli: WithCli): void {
       const decryption = source ? await resolveIndexDecryption(cli, source, options) : {};
       const { patch: withPatches = false } = options;
       const operations = await cli.operations();
+      const searched = { backupFolder, cluster, system, policy, withCopies };
+      const index = indexRequest({ ...searched, decryption });
       const reportNotSearched = async () => {
-        const searched = { backupFolder, cluster, system, policy, withCopies };
         const parts = await operations.listNotSearched(searched, cli.context);
         for (const part of parts) printNotSearched(cli, cluster, part);
         return parts;
-      };
-      const index = {
-        backupFolder,
-        cluster,
-        locations: locationsOf({ policy }),
-        decryption,
-        withCopies,
       };
       const { versions, unread, otherPaths } = await operations
         .contentsHistory({ ...index, path, texts: withPatches }, cli.context)

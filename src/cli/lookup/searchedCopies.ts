@@ -2,6 +2,7 @@ import { isStored, type StoredBackup } from '../../core/backups/backup';
 import { isReadable } from '../../core/backups/policyBackup';
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationsOf } from '../../core/copies/copyAddress';
+import type { SearchedCluster } from '../../runtime/calls/searchOperations';
 import type { Cli } from '../cli';
 import { listBackupsOf } from './clusterBackups';
 import { listedBackup, warnIfOnlyCopies } from './folderBackups';
@@ -23,4 +24,10 @@ export async function backupsWithCopiesIfNeeded(
   if (copy === undefined) return undefined;
   await warnIfOnlyCopies(cli, listedBackup({ ...list, backups, cluster }, copy));
   return backups.filter((backup) => backup.copyOnly !== undefined || isReadable(backup));
+}
+
+/** Returns the request for the index of a searched cluster. */
+export function indexRequest(searched: SearchedCluster) {
+  const { backupFolder, cluster, decryption, withCopies } = searched;
+  return { backupFolder, cluster, locations: locationsOf(searched), decryption, withCopies };
 }

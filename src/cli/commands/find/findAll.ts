@@ -9,7 +9,6 @@ import {
   type NotSearched,
   unreadPart,
 } from '../../../core/search/searchResults';
-import { locationsOf } from '../../../core/copies/copyAddress';
 import { type ErrorInfo, toErrorInfo, unlessCancelled } from '../../../core/errors';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { applicableEntries } from '../../../core/model/sheet';
@@ -19,7 +18,7 @@ import { counted, truncatedListText } from '../../../text/figures';
 import type { Cli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { invalidConfigError, requireCluster } from '../../configuration';
-import { backupsWithCopiesIfNeeded } from '../../lookup/searchedCopies';
+import { backupsWithCopiesIfNeeded, indexRequest } from '../../lookup/searchedCopies';
 import { importWaitingFiles } from '../../lookup/clusterBackups';
 import { backupSource, type DecryptionOptions, resolveIndexDecryption } from '../../lookup/source';
 import { promptLine } from '../../terminal/prompt';
@@ -163,23 +162,17 @@ function printLeftOut(
 /** Returns the matches that the newest backup lacks, each with the last backup in which it matched. */
 async function deletedObjects(
   cli: Cli,
-  { backupFolder, cluster, system, policy, decryption, withCopies }: SearchedCluster,
+  searched: SearchedCluster,
   found: readonly HistoryMatch[],
 ): Promise<DeletedObject[]> {
+  const { cluster, system } = searched;
   const gone = found.filter(({ path, inNewest }) => inNewest === false && !isRawPath(path));
   // A value that no longer matches may only have changed.
-  const index = {
-    backupFolder,
-    cluster,
-    locations: locationsOf({ policy }),
-    decryption,
-    withCopies,
-  };
   const listed = gone.some(({ by }) => by === 'value')
     ? await (
         await cli.operations()
       )
-        .listPaths(index, cli.context)
+        .listPaths(indexRequest(searched), cli.context)
         .catch(unlessCancelled(() => undefined))
     : undefined;
   const deleted = new Set(listed?.deleted);
