@@ -1,8 +1,11 @@
+import { writeFile } from 'node:fs/promises';
+import { delimiter, join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
 import type { RunContext } from '../../../src/core/ports';
 import type { NodeEngine } from '../../../src/systems/docker/cluster/engines';
+import { askCredentialHelper } from '../../../src/systems/docker/engine/credentialHelper';
 import { Demultiplexer } from '../../../src/systems/docker/engine/demultiplex';
 import { runInContainer } from '../../../src/systems/docker/engine/exec';
 import { readFirstTarFile } from '../../../src/systems/docker/engine/readFirstFile';
@@ -17,6 +20,7 @@ import {
 import { UcpCommandLog, IdleWatch } from '../../../src/systems/ucp/container/output';
 import { UcpCommandContainer } from '../../../src/systems/ucp/container/commandContainer';
 import { resolveUcpVersion } from '../../../src/systems/ucp/versions';
+import { faultyFile } from './files.readers';
 import {
   MIB,
   collectGarbage,
@@ -262,6 +266,30 @@ export const readers: Reader[] = [
         send(to, faulty(valid, trial, 128 * MIB)),
       );
       return () => pullImage(engine, 'web:1', context).then(() => 'ended');
+    },
+  },
+  {
+    name: 'output of a credential helper',
+    usual: 'a secret of 2,000 bytes',
+    timeFactor: 60,
+    expected: {
+      truncated: /has failed/,
+      slow: /did not finish within 60 seconds/,
+      duplicated: /has failed/,
+      ...tooMuch(/printed more than 1 MiB/),
+    },
+    async prepare(trial) {
+      const valid = json({ Username: 'ops', Secret: 'a'.repeat(2000 * trial.scale) });
+      const env = {
+        PATH: `${trial.folder}${delimiter}${process.env['PATH']}`,
+        OUTPUT: await faultyFile(trial, 'output', valid),
+      };
+      const helper = join(trial.folder, 'docker-credential-mock');
+      await writeFile(helper, '#!/bin/sh\nexec cat "$OUTPUT"\n', { mode: 0o755 });
+      return async () => {
+        const login = await askCredentialHelper('mock', 'registry.test', env, signal);
+        return `${login?.password?.length ?? 0} bytes`;
+      };
     },
   },
   {

@@ -14,6 +14,7 @@ import { KubernetesChecker } from '../../../src/systems/kubernetes/archive/check
 import { writeHeaderChecksum } from '../../../src/archives/tar/tarHeaders';
 import { TarReader } from '../../../src/archives/tar/tarReader';
 import { SwarmChecker } from '../../../src/systems/docker/archive/checker';
+import { ExportCheck } from '../../../src/systems/docker/images/exportCheck';
 import { UcpChecker } from '../../../src/systems/ucp/archive/checker';
 import { EtcdChecker } from '../../../src/systems/etcd/snapshot/checker';
 import { nomadFormat } from '../../../src/systems/nomad/format';
@@ -105,6 +106,17 @@ function* numbered(tar: Buffer): Generator<Buffer> {
     entry.write(String(at), place);
     yield entry;
   }
+}
+
+/** @param padding spaces after its manifest */
+function exportedImage(count: number, padding = 0): Promise<Buffer> {
+  const layers = times(count, (at) => ({ name: `${at}/layer.tar`, content: 'layer' }));
+  const manifest = [{ Config: 'config.json', Layers: layers.map(({ name }) => name) }];
+  return tarWith([
+    ...layers,
+    { name: 'config.json', content: '{}' },
+    { name: 'manifest.json', content: JSON.stringify(manifest) + ' '.repeat(padding) },
+  ]);
 }
 
 const encryptor = createEncryptor({ s2kCount: 0 });
@@ -320,6 +332,30 @@ const formats: Format[] = [
       );
       for await (const chunk of chunks) reader.push(chunk);
       reader.finish();
+    },
+  },
+  {
+    name: 'manifests in an exported image',
+    usual: [2000, 'files'],
+    expected: {
+      // The check ends with the tar's end marker. Its caller notices a transfer that is cut.
+      truncated: /^read/,
+      endless: /names too many files/,
+      duplicated: /^snapshot.trailingData/,
+      oversized: /without all of its layers/,
+    },
+    valid: (count) => exportedImage(count),
+    async *endless() {
+      const layers = times(1000, (at) => ({ digest: `sha256:${at}` }));
+      const content = JSON.stringify({ config: layers[0], layers });
+      yield* forever(Buffer.alloc(0), withoutEnd(await tarWith([{ name: 'blob', content }])));
+    },
+    async *oversized() {
+      yield await exportedImage(1, 4 << 20);
+    },
+    async read(chunks) {
+      const check = new ExportCheck('app:1');
+      for await (const chunk of chunks) check.push(chunk);
     },
   },
   {
