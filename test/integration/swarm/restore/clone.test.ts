@@ -134,7 +134,7 @@ describe('Docker Swarm: a clone of a stack @repeatable', function () {
       assert.equal(await exec(engine, 'shop_web', 'echo $RELEASE'), 'good\n');
   });
 
-  it('runs beside the original with its own data, also when it is replaced', async () => {
+  it('runs next to the original with its own data, also when it is replaced', async () => {
     await write('shop_db', 'newer');
     const before = await production();
     const copy = `restore ${backup} --rename stack/shop=staging --yes`;
