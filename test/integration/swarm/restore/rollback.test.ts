@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { run } from '../../../programs/processes';
 import { waitFor } from '../../../programs/wait';
+import { testsAllCrashes } from '../../../support/crash/points';
 import { printedBlock } from '../../../support/printedCommands';
 import { repeatText, seedsOf } from '../../../support/random/rounds';
 import { SeededRandom } from '../../../support/random/seededRandom';
@@ -126,6 +127,9 @@ for (const [index, imageStore] of (['classic', 'containerd'] as const).entries()
         );
       });
     }
+
+    // The script and going back do not depend on the store. `rebuiltTags` goes back on both.
+    if (imageStore === 'containerd' && !testsAllCrashes()) return;
 
     it("undoes a deploy with all faults by the manual's script, and can go back", async () => {
       // The job gets its replica again.
