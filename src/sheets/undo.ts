@@ -1,3 +1,4 @@
+import { acceptedAgain } from '../core/operations/replace/finishChoices';
 import type { ChangeResult } from '../core/model/model';
 import { changeResultsOf, type UndoResult } from '../core/operations/undo/undoResult';
 import type { ChangeAction } from '../core/model/changeTypes';
@@ -96,13 +97,14 @@ export function undoneMessage(plan: UndoPlan, result: UndoResult, on = THIS_MACH
  * @param options further words that the command needs, such as `--config` and its file
  */
 export function revertCommand(
-  { cluster }: UndoPlan,
+  { cluster, requested }: UndoPlan,
   { from, to, only, except }: NonNullable<UndoResult['revert']>,
   options: readonly string[] = [],
 ): string {
   const choices = [
     ...only.flatMap((path) => ['--only', path]),
     ...except.flatMap((path) => ['--except', path]),
+    ...acceptedAgain({ accept: requested.accept ?? [] }).flatMap((code) => ['--accept', code]),
   ];
   const words = ['cluster-backup', 'undo', from, to, '--to', cluster, ...options, ...choices];
   return words.map(shellWord).join(' ');

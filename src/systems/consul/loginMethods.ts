@@ -50,8 +50,9 @@ export async function readLoginMethods(
   } catch (error) {
     throwIfCancelled(signal);
     const failure = messageOf(error);
-    const areAclsOff = /ACL support disabled/i.test(failure);
-    return areAclsOff ? { names, methods } : { names, methods, failure };
+    // The second is the answer of a secondary datacenter that stores no tokens.
+    const hasNoLogins = /ACL support disabled|Token replication is required/i.test(failure);
+    return hasNoLogins ? { names, methods } : { names, methods, failure };
   }
 }
 

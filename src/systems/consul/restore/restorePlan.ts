@@ -156,13 +156,15 @@ function notUnderstoodItems(reason: string, { aclEnabled }: TokenAccess): Restor
   );
 }
 
+/** A server remembers how far it has copied entries, also after a restore (agent/consul/replication.go, lastRemoteIndex). */
 function secondaryItems(role: DatacenterRole | undefined): RestorePlanItem[] {
   if (role?.is !== 'secondary') return [];
   return [
     warning(
       'consul.secondary',
       `The objects of the primary datacenter "${role.primary}" are not restored`,
-      'This secondary datacenter copies ACL policies, roles, global tokens, intentions and configuration entries from the primary again. To get those back, restore them from a backup of the primary.',
+      'This secondary datacenter only has copies of ACL policies, roles, global tokens, intentions and configuration entries. To get those back, restore them in the primary. ' +
+        "If configuration entries or intentions have changed since the backup, restart this datacenter's servers afterwards, one at a time. Until then, Consul can keep the older copies.",
     ),
   ];
 }
