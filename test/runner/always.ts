@@ -71,6 +71,8 @@ const SAFE_DEFAULTS = [
   'cli/copies/encryptedCopies',
   'agent/alertsArrive',
   'consul/loginMethods',
+  'consul/records',
+  'consul/federation',
   'consul/locks',
   'compose/acls',
   'cli/pipedObjects',

@@ -130,6 +130,8 @@ export interface Capabilities {
     objectsScope?: BackupScope;
     /** Whether the object or the folder at a path can be restored without the others. */
     restores?: (path: string) => boolean;
+    /** Whether the user has to select this object by itself, because it may have been deleted on purpose. */
+    restoresOnlyByItself?: (path: string) => boolean;
     /** Answers `covers`. Without it, a backup that lacks something covers no path, and any other covers all. */
     covers?(backup: PartialBackup, path: string): boolean;
   };

@@ -18,6 +18,7 @@ export const consulCapabilities: Capabilities = {
     live: 'consistent',
     objectsScope: {},
     restores: (path) => /^(kv|config|intention|acl\/policy)\/|^acl\/(role|token)\/./.test(path),
+    restoresOnlyByItself: (path) => /^acl\/(role|token)\//.test(path),
   },
   undo: {
     kinds: ['key', 'config', 'intention'],

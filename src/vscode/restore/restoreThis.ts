@@ -27,6 +27,10 @@ export async function restoreThis(services: Services): Promise<void> {
   else await restoreBackup(services, first.owner, { dryRun: false, choices });
 }
 
+function isOnlyByItself({ owner, path }: RestorableObject): boolean {
+  return owner?.entry.definition.capabilities.inside?.restoresOnlyByItself?.(path) === true;
+}
+
 /** Offers each object, the one with the cursor first, and then all objects of one kind from one backup. */
 async function pickObjects(
   { ui }: Services,
@@ -47,7 +51,7 @@ async function pickObjects(
     }));
   const groupOf = ({ file, kind }: RestorableObject) => `${file} ${kind ?? ''}`;
   const groups = [...new Set(all.map(groupOf))].flatMap((group) => {
-    const objects = all.filter((one) => groupOf(one) === group);
+    const objects = all.filter((object) => groupOf(object) === group && !isOnlyByItself(object));
     const [first] = objects;
     if (first?.kind === undefined || objects.length === 1) return [];
     const label = `All ${counted(objects.length, first.kind, pluralOf(first.kind))} in this list`;

@@ -3,8 +3,8 @@ import * as z from 'zod';
 import type { PlanLine } from '../../../core/model/plan';
 import { warning } from '../../../core/model/planLines';
 import { counted, truncatedListText } from '../../../text/figures';
-import { aclPathOf, listAcl } from './aclLists';
-import { type Json, namesOf, type RecordApi } from './recordApi';
+import { type AclKind, aclPathOf, listAcl } from './aclLists';
+import type { Json, RecordApi } from './recordApi';
 
 export const LINK_FIELDS = { Policies: 'policy', Roles: 'role' } as const;
 
@@ -44,9 +44,24 @@ export async function relink(api: RecordApi, record: Json, restored: ReadonlyMap
   return { json, byName, lost };
 }
 
+function linkableKindOf(path: string) {
+  return Object.values(LINK_FIELDS).find((kind) => path.startsWith(`acl/${kind}/`));
+}
+
 /**
- * Returns a line for each restored policy or role whose earlier ID is still in tokens or roles. Consul hides such a
- * link, but finds its owner (hashicorp/consul agent/consul/state/acl.go, fixupTokenPolicyLinks and ACLTokenList).
+ * Returns the paths of the roles and tokens that are linked to a policy or role. Consul hides a link to a deleted one,
+ * but still finds its owner (hashicorp/consul agent/consul/state/acl.go, fixupTokenPolicyLinks and ACLTokenList).
+ */
+export async function linkOwners(api: RecordApi, path: string, { ID }: Json): Promise<string[]> {
+  const kind = linkableKindOf(path);
+  if (kind === undefined || typeof ID !== 'string') return [];
+  const pathsOf = async (ownerKind: AclKind) =>
+    (await listAcl(api, ownerKind, { [kind]: ID })).map((owner) => aclPathOf(ownerKind, owner));
+  return [...(kind === 'policy' ? await pathsOf('role') : []), ...(await pathsOf('token'))];
+}
+
+/**
+ * Returns a line for each restored policy or role whose earlier ID is still in tokens or roles.
  *
  * @param restored by path, the records that are as in the backup after the restore
  */
@@ -55,21 +70,16 @@ export async function unlinkedLines(
   restored: ReadonlyMap<string, Json>,
 ): Promise<PlanLine[]> {
   const lines: PlanLine[] = [];
-  for (const [path, { ID, Name }] of restored) {
-    const [folder, kind] = namesOf(path);
-    if (folder !== 'acl' || (kind !== 'policy' && kind !== 'role') || typeof ID !== 'string')
+  for (const [path, saved] of restored) {
+    const kind = linkableKindOf(path);
+    if (kind === undefined || (await listAcl(api, kind)).some(({ ID }) => ID === saved['ID']))
       continue;
-    if ((await listAcl(api, kind)).some((existing) => existing.ID === ID)) continue;
-    const owners: string[] = [];
-    for (const ownerKind of kind === 'policy' ? (['role', 'token'] as const) : (['token'] as const))
-      for (const owner of await listAcl(api, ownerKind, { [kind]: ID }))
-        owners.push(aclPathOf(ownerKind, owner));
-    const unlinked = owners.filter((owner) => !restored.has(owner));
+    const unlinked = (await linkOwners(api, path, saved)).filter((owner) => !restored.has(owner));
     if (unlinked.length === 0) continue;
     lines.push(
       warning(
         'consul.policyId',
-        `The ${kind} "${String(Name)}" is not given back to ${counted(unlinked.length, 'token or role', 'tokens or roles')}`,
+        `The ${kind} "${String(saved['Name'])}" is not given back to ${counted(unlinked.length, 'token or role', 'tokens or roles')}`,
         `It has a new ID after it is restored. Also restore these, each by its own path, or assign it to them again: ${truncatedListText(unlinked, 10)}.`,
         { isLack: true },
       ),

@@ -3,7 +3,7 @@ import type { RestoreChoices } from '../../../core/model/model';
 import type { PlanLine } from '../../../core/model/plan';
 import { isActiveChange, selectorPath } from '../../../core/model/restoreChoices';
 import type { RunContext, UndoOutcome } from '../../../core/ports';
-import { listText } from '../../../text/figures';
+import { listText, truncatedListText } from '../../../text/figures';
 import {
   changeAt,
   type ComparedObject,
@@ -15,7 +15,7 @@ import { isUnreachable } from '../../shared/objects/outcomes';
 import { compareEach, type ObjectGroup } from '../../shared/objects/steps';
 import type { ConsulClient } from '../api/client';
 import { type DatacenterRole, readDatacenterRole } from '../federation';
-import { unlinkedLines } from './aclLinks';
+import { linkOwners, unlinkedLines } from './aclLinks';
 import { controllerReason } from './configEntries';
 import { primaryLines } from './primaryLines';
 import {
@@ -53,6 +53,11 @@ export async function planRecords(
   for (const { path, json } of inWritingOrder(writable)) {
     const found = live.get(path);
     const compared = await compare(stores, { path, json, found }, restored);
+    if (found && !json) {
+      const owners = await linkOwners(api, path, found);
+      const kept = owners.filter((owner) => changes.get(owner)?.action !== 'delete');
+      if (kept.length > 0) compared.reason = `These lose it: ${truncatedListText(kept)}.`;
+    }
     const change = json
       ? changeOf(path, compared, choices)
       : plannedDeletion(path, compared, choices);
