@@ -26,7 +26,7 @@ export interface Undoer {
   isUnfinished?(versions: UndoWrite): boolean;
   /** Returns the stack or other group that selects an object besides its folders, as in a restore: `stack/web`. */
   partOf?(versions: UndoWrite): string | undefined;
-  /** Most backups are partial, so a plan only counts the objects that the earlier one does not cover. */
+  /** Backups may be partial, so a plan only counts the objects that the earlier one does not cover. */
   countsUncovered?: boolean;
   /** Throws if a chosen path has a spelling that only other commands accept. */
   assertPath?(text: string): void;

@@ -46,7 +46,7 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     const paths = request.scope?.objects;
     return paths === undefined
       ? (await import('./backup')).startBackup(client, request, context)
-      : (await import('./safety/saveObjects')).saveObjects(client, paths, context);
+      : (await import('./saveObjects')).saveObjects(client, paths, context);
   };
 
   readonly inventory: WholeAdapter['inventory'] = async ({ signal }): Promise<Inventory> => {

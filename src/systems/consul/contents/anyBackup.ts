@@ -7,8 +7,8 @@ import type {
   WalkAlong,
   WalkSummary,
 } from '../../../core/ports';
-import { isSavedObjects, MARK_BYTES } from '../safety/layout';
-import { SavedObjectsChecker } from '../safety/reader';
+import { isSavedObjects, MARK_BYTES } from '../snapshot/savedObjectsMark';
+import { SavedObjectsChecker } from './savedObjects';
 import type { RecordChecker } from '../snapshot/checker';
 import type { KeyStats } from '../snapshot/keyStats';
 import { consulWalker, WalkableRaftChecker } from './walker';

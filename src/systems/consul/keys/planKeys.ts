@@ -13,11 +13,11 @@ import {
 } from '../../shared/objects/changes';
 import type { Comparisons, ObjectGroup } from '../../shared/objects/steps';
 import type { ConsulClient } from '../api/client';
+import type { LiveKey } from '../api/liveKey';
 import { keyOfPath, KV_FOLDER } from '../contents/records';
 import { visitKeys } from './readKeys';
 import { renamedPath } from './renameKeys';
 import { type KeySummary, readSavedKeys, type SavedKeys, summaryOf } from './savedKeys';
-import type { LiveKey } from './transaction';
 import { type KeyWrite, KeyWriter, NOT_UTF8_REASON } from './writeKeys';
 
 const LOCKED_REASON = 'A session has locked it. Restore again after the lock is released.';

@@ -1,12 +1,11 @@
 import { hasCode } from '../../../core/errors';
 import { parseExact } from '../../shared/exactJson';
 import type { ConsulClient } from '../api/client';
+import { type LiveKey, liveKeySchema } from '../api/liveKey';
 import { consulErrors } from '../errors';
 import {
   halves,
   isTooLarge,
-  type LiveKey,
-  liveKeySchema,
   MAX_STEPS,
   transact,
   urlPathOf,

@@ -5,25 +5,12 @@ import { hasCode } from '../../../core/errors';
 import { HttpStatusError } from '../../shared/http/client';
 import { parseExact } from '../../shared/exactJson';
 import type { ConsulClient } from '../api/client';
+import { type LiveKey, liveKeySchema } from '../api/liveKey';
 
 /** Consul's limit before 1.14. */
 export const MAX_STEPS = 64;
 /** Below the default of `txn_max_req_len`, 512 KiB. */
 export const MAX_TRANSACTION_BYTES = 500_000;
-
-/** A key, as the API describes it. */
-export const liveKeySchema = z.object({
-  Key: z.string(),
-  /** In base64. */
-  Value: z.string().nullish(),
-  /** They have 64 bits. */
-  Flags: z.union([z.number(), z.bigint()]).transform(String),
-  CreateIndex: z.number(),
-  ModifyIndex: z.number(),
-  LockIndex: z.number(),
-  Session: z.string().optional(),
-});
-export type LiveKey = z.infer<typeof liveKeySchema>;
 
 export interface KeyStep {
   Verb: 'get' | 'cas' | 'check-index' | 'delete' | 'unlock';

@@ -21,7 +21,7 @@ import { consulErrors } from '../errors';
 import { planKeys } from '../keys/planKeys';
 import { hasSelection, isKeyPath, listKeys, selectedKeys } from '../keys/savedKeys';
 import { planRecords } from '../records/planRecords';
-import { SAVED_OBJECTS_ENDING } from '../safety/layout';
+import { SAVED_OBJECTS_ENDING } from '../snapshot/savedObjectsMark';
 import { DENIED_CODE, objectPlanLines } from './objectChecks';
 
 type Json = Record<string, unknown>;

@@ -23,6 +23,7 @@ const indexOf = (object: ContentsObject | undefined) => Number(object?.facts['Mo
 export function createConsulUndoer({ client: openClient }: ConsulConnections): Undoer {
   return {
     restoresExactly: true,
+    countsUncovered: true,
     version: (now) => String(indexOf(now)),
     same: areSameRecords,
     leaveReason: ({ path }) => controllerReason(path),

@@ -4,7 +4,7 @@ import {
   detectStateProduct,
   mayBeDamagedArchive,
 } from '../../shared/raft/product';
-import { isSavedObjects, SAVED_OBJECTS_KIND } from '../safety/layout';
+import { isSavedObjects, SAVED_OBJECTS_KIND } from './savedObjectsMark';
 
 /** The format of `consul snapshot save`, including Enterprise: a gzipped tar with `state.bin`. */
 export const consulFormatInfo: FormatInfo = {

@@ -1,13 +1,13 @@
 import { Readable } from 'node:stream';
 import { createGzip, gzipSync } from 'node:zlib';
-import type { BackupSource, RunContext } from '../../../core/ports';
-import type { ConsulClient } from '../api/client';
-import { keyOfPath, keyPath } from '../contents/records';
-import { readKeys } from '../keys/readKeys';
-import { isKeyPath } from '../keys/savedKeys';
-import { readRecords } from '../records/readRecords';
-import { SAVED_OBJECTS_MARK } from './layout';
-import type { SavedLine } from './reader';
+import type { BackupSource, RunContext } from '../../core/ports';
+import type { ConsulClient } from './api/client';
+import { keyOfPath, keyPath } from './contents/records';
+import { readKeys } from './keys/readKeys';
+import { isKeyPath } from './keys/savedKeys';
+import { readRecords } from './records/readRecords';
+import { SAVED_OBJECTS_MARK } from './snapshot/savedObjectsMark';
+import type { SavedLine } from './contents/savedObjects';
 
 /** Starts a backup of the objects at these paths, which also records the ones that don't exist. */
 export function saveObjects(

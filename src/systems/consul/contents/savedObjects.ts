@@ -7,9 +7,9 @@ import { defined } from '../../../core/util/defined';
 import { parseJson } from '../../../core/util/parseJson';
 import { Gunzip } from '../../shared/gunzip';
 import type { RecordFields } from '../../shared/raft/msgpack';
-import { exportKey, keyObjectOf, recordObjectOf } from '../contents/objects';
-import { liveKeySchema } from '../keys/transaction';
-import { SAVED_OBJECTS_KIND, SAVED_OBJECTS_MARK } from './layout';
+import { exportKey, keyObjectOf, recordObjectOf } from './objects';
+import { liveKeySchema } from '../api/liveKey';
+import { SAVED_OBJECTS_KIND, SAVED_OBJECTS_MARK } from '../snapshot/savedObjectsMark';
 
 /** As for a record of a snapshot, with room for base64. */
 const MAX_LINE_BYTES = 96 << 20;

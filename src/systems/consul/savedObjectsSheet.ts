@@ -1,9 +1,9 @@
-import { FACT } from '../../../core/model/backupFacts';
-import type { Description, ReadBackup } from '../../../core/ports';
-import { counted } from '../../../text/figures';
-import { factCount } from '../../shared/factCount';
-import { damagedNotice, verifiedNotice } from '../../shared/sheetParts';
-import { SAVED_OBJECTS_KIND } from './layout';
+import { FACT } from '../../core/model/backupFacts';
+import type { Description, ReadBackup } from '../../core/ports';
+import { counted } from '../../text/figures';
+import { factCount } from '../shared/factCount';
+import { damagedNotice, verifiedNotice } from '../shared/sheetParts';
+import { SAVED_OBJECTS_KIND } from './snapshot/savedObjectsMark';
 
 export function describeSavedObjects(read: ReadBackup): Description {
   const { report, manifest, error } = read;
