@@ -2,7 +2,7 @@
 
 /** A backup, a loss and a restore, by cluster type. OpenBao has no package, and shares all its code with Vault. */
 export const CLUSTER_TYPES = {
-  consul: ['consul/roundTrip', 'consul/restoreObjects'],
+  consul: ['consul/roundTrip', 'consul/restoreObjects', 'consul/transactions'],
   nomad: ['nomad/mainPath'],
   vault: ['vault/mainPath'],
   etcd: ['etcd/threeMembers'],

@@ -2,7 +2,7 @@
 import { isSafetyBackup } from '../../core/backups/policyBackup';
 import { locationsOf } from '../../core/copies/copyAddress';
 import { hasCode, rewordError, unlessCancelled } from '../../core/errors';
-import type { DecryptionSecrets } from '../../core/ports';
+import type { CoverageRule, DecryptionSecrets } from '../../core/ports';
 import type { SourceRef } from '../../runtime/storage/sourceRef';
 import { STDIN } from '../../runtime/storage/stdinSource';
 import { closestName, didYouMean } from '../../text/closestName';
@@ -36,11 +36,11 @@ export async function withPathHelp(
   const rule = await leftOutBy(cli, searched, path).catch(none);
   const other = await otherBackupText(cli, searched, path).catch(none);
   if (other !== undefined)
-    return rewordError(rule ? asLeftOut(error) : error, () => ({ next: other }));
+    return rewordError(rule ? asLeftOut(error, rule) : error, () => ({ next: other }));
   const similar = await meantPath(path, listerOf(cli, searched)).catch(none);
   // A rule without patterns can apply to all that the backup lacks, and so to each typo.
   const isLeftOut = rule !== undefined && (rule.patterns !== undefined || similar === undefined);
-  return withSuggestion(isLeftOut ? asLeftOut(error) : error, path, similar);
+  return withSuggestion(isLeftOut ? asLeftOut(error, rule) : error, path, similar);
 }
 
 async function leftOutBy(cli: Cli, { source, decryption = {} }: Searched, path: string) {
@@ -48,7 +48,13 @@ async function leftOutBy(cli: Cli, { source, decryption = {} }: Searched, path: 
   return (await cli.operations()).contentsLeftOutBy({ source, decryption, path }, cli.context);
 }
 
-function asLeftOut(error: unknown): unknown {
+function asLeftOut(error: unknown, { except }: CoverageRule): unknown {
+  if (except !== undefined) {
+    return rewordError(error, ({ message }) => ({
+      message: `${message} This safety backup has only the objects that a restore has changed.`,
+      next: 'Use a backup of the whole cluster.',
+    }));
+  }
   return rewordError(error, ({ message }) => ({
     message: `${message} That path was excluded from the backup, or could not be read.`,
     next: 'If later backups should contain it, check what the configuration of the cluster includes and excludes.',

@@ -60,9 +60,9 @@ export class SourceComparison implements SourceComparer {
       toClose.push(opened);
       return opened.contents;
     };
-    const readCluster = () =>
+    const readCluster: ContentsReaders['readCluster'] = (scope) =>
       withTempFiles(folders, async (openTempFile) => ({
-        contents: await readLiveContents(deps, openTempFile, context),
+        contents: await readLiveContents(deps, openTempFile, context, scope),
       })).then(kept);
     const openBackup = (id: string) => {
       const backup = { kind: 'backup', backupFolder: deps.backupFolder.location, id } as const;

@@ -9,6 +9,9 @@ import { readRecords } from './records/readRecords';
 import { SAVED_OBJECTS_MARK } from './snapshot/savedObjectsMark';
 import type { SavedLine } from './contents/savedObjects';
 
+/** Each piece is a round trip to zlib's thread. */
+const PIECE_LENGTH = 256 * 1024;
+
 /** Starts a backup of the objects at these paths, which also records the ones that don't exist. */
 export function saveObjects(
   client: ConsulClient,
@@ -35,7 +38,18 @@ export function saveObjects(
 
   async function* members(): AsyncGenerator<Buffer> {
     yield gzipSync(lineOf(head), { level: 0 });
-    yield* Readable.from(lines()).compose(createGzip({ level: 1 }));
+    yield* Readable.from(joined(lines())).compose(createGzip({ level: 1 }));
   }
   return { stream: Readable.from(members(), { objectMode: false }), notes: [] };
+}
+
+async function* joined(lines: AsyncIterable<string>): AsyncGenerator<string> {
+  let piece = '';
+  for await (const line of lines) {
+    piece += line;
+    if (piece.length < PIECE_LENGTH) continue;
+    yield piece;
+    piece = '';
+  }
+  yield piece;
 }

@@ -2,7 +2,8 @@
 // would show conflicts, so both compare the cluster with the backup that was restored.
 import { truncatedListText } from '../../../text/figures';
 import { throwIfCancelled } from '../../errors';
-import type { Manifest } from '../../model/model';
+import { SOME_OBJECTS_VERSION } from '../../model/manifest';
+import type { BackupScope, Manifest } from '../../model/model';
 import type { PlanLine } from '../../model/plan';
 import { warning } from '../../model/planLines';
 import type { ClusterDependencies, Contents, RunContext } from '../../ports';
@@ -14,7 +15,7 @@ const CODE = 'core.undoNewer';
 export const isNewerThanRestoreLine = ({ code }: PlanLine): boolean => code === CODE;
 
 export interface ContentsReaders {
-  readCluster: () => Promise<Contents>;
+  readCluster: (scope?: BackupScope) => Promise<Contents>;
   openBackup: (id: string) => Promise<Contents>;
 }
 
@@ -46,7 +47,8 @@ export async function newerThanRestoreLine(
       ? undefined
       : await openBackup(record.restored).catch(ignoreFailure);
   if (restored === undefined) return notKnownLine("the restored backup can't be read here");
-  const now = await readCluster().catch(ignoreFailure);
+  const scope = manifest.version === SOME_OBJECTS_VERSION ? { objects: [...paths] } : undefined;
+  const now = await readCluster(scope).catch(ignoreFailure);
   if (now === undefined) return notKnownLine("the contents of the cluster can't be read");
 
   const written = new Set(record.revert?.by === 'undo' ? record.revert.paths : paths);

@@ -4,6 +4,7 @@ import type { ObjectChange } from '../../../core/model/changeTypes';
 import type { RestoreChoices } from '../../../core/model/model';
 import { isActiveChange } from '../../../core/model/restoreChoices';
 import type { ItemisedRequest, UndoOutcome } from '../../../core/ports';
+import { defined } from '../../../core/util/defined';
 import { groupBy } from '../../../core/util/groups';
 import {
   type ComparedObject,
@@ -16,7 +17,7 @@ import type { ConsulClient } from '../api/client';
 import type { LiveKey } from '../api/liveKey';
 import { keyOfPath, KV_FOLDER } from '../contents/records';
 import { visitKeys } from './readKeys';
-import { renamedPath } from './renameKeys';
+import { renamedPath, renamedText } from './renameKeys';
 import { type KeySummary, readSavedKeys, type SavedKeys, summaryOf } from './savedKeys';
 import { type KeyWrite, KeyWriter, NOT_UTF8_REASON } from './writeKeys';
 
@@ -80,7 +81,9 @@ export async function planKeys(
       const showProgress = () =>
         context.progress({ phase: 'Writing keys', done, total: active.size });
       const reportWithProgress = (outcome: UndoOutcome) => {
-        report(outcome);
+        const { path, result } = outcome;
+        const message = result === 'done' ? renamedText(path, choices) : undefined;
+        report({ ...outcome, ...defined({ message }) });
         done++;
         showProgress();
       };

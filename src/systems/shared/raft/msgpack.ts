@@ -26,11 +26,13 @@ function fieldNameOf(value: RecordValue): string {
  */
 export function decodeMsgpack(bytes: Buffer, start = 0): { value: RecordValue; end: number } {
   let at = start;
-  const take = (length: number): Buffer => {
+  /** Returns where the skipped bytes begin. */
+  const skip = (length: number): number => {
     if (at + length > bytes.length) throw badRecordError();
-    return bytes.subarray(at, (at += length));
+    return (at += length) - length;
   };
-  const unsigned = (length: number): number => take(length).readUIntBE(0, length);
+  const take = (length: number): Buffer => bytes.subarray(skip(length), at);
+  const unsigned = (length: number): number => bytes.readUIntBE(skip(length), length);
   const values = (count: number, depth: number): RecordValue[] => {
     const all: RecordValue[] = [];
     for (let i = 0; i < count; i++) all.push(value(depth));

@@ -52,7 +52,13 @@ describe('The examples on the page of a cluster type @repeatable', function () {
       'cluster-backup restore prod --only kv/app/config --yes',
       run,
     );
-    assert.equal(String((await consul.request('GET', '/v1/kv/app/config?raw')).body), 'good');
+    await followExample(
+      'docs/consul.md',
+      'cluster-backup restore prod --only kv/app/ --rename kv/app/=old/app/ --yes',
+      run,
+    );
+    for (const key of ['app/config', 'old/app/config'])
+      assert.equal(String((await consul.request('GET', `/v1/kv/${key}?raw`)).body), 'good');
   });
 
   it('work for UCP', async () => {
