@@ -16,7 +16,7 @@ export function primaryLines(
   );
   if (role.is === 'primary' || paths.length === 0) return [];
   const objects = counted(paths.length, 'object');
-  const effect = `All datacenters of the federation get the change: ${truncatedListText(paths)}.`;
+  const effect = `All datacenters of the federation get the change: ${truncatedListText(paths)}. To change only this datacenter, leave these objects out.`;
   const [title, detail] =
     role.is === 'secondary'
       ? [`This changes ${objects} in the primary datacenter "${role.primary}"`, effect]
