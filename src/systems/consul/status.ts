@@ -1,7 +1,7 @@
 import { defined } from '../../core/util/defined';
 import type { ClusterStatus, ServerStatus } from '../../core/model/model';
 import type { ClusterBackupError } from '../../core/errors';
-import { sleepUnlessCancelled } from '../../core/util/retry';
+import { pollPauseMs, sleepUnlessCancelled } from '../../core/util/retry';
 import { listText } from '../../text/figures';
 import { addressText } from './api/address';
 import { targetWarnings } from './api/connection';
@@ -137,8 +137,9 @@ export async function readSettledStatus(
   for (;;) {
     const status = await readStatus(client, signal);
     const settled = status.health !== 'noLeader' && status.healthView !== 'pending';
-    if (settled || performance.now() - began >= ELECTION_TIMEOUT_MS) return status;
-    await sleepUnlessCancelled(1000, signal);
+    const waitedMs = performance.now() - began;
+    if (settled || waitedMs >= ELECTION_TIMEOUT_MS) return status;
+    await sleepUnlessCancelled(pollPauseMs(waitedMs), signal);
   }
 }
 
