@@ -17,6 +17,9 @@ const SCHEME = /^(?:Bearer|Basic|Digest|Token) +/i;
 const ORIGIN = /^https?:\/\/[^/]+\/(?=.)/;
 /** A reference or a file name is never longer. */
 const MAX_HARMLESS_LENGTH = 300;
+/** Digits, capitals and small letters each have a block of 32 codes in ASCII. */
+const CAPITALS = 2;
+const SMALL_LETTERS = 3;
 
 /** Whether a value is no secret whatever its name is. */
 export function isHarmless(value: string): boolean {
@@ -28,9 +31,20 @@ export function isHarmless(value: string): boolean {
 export function looksRandom(value: string): boolean {
   const start = value.slice(0, MAX_HARMLESS_LENGTH);
   if (/[ \t\n]/.test(start.trim())) return false;
-  const changes = (word: string) => word.match(/[a-z](?=[A-Z\d])|[A-Z](?=\d)|\d(?=\D)/g)?.length;
   const words = start.match(/[A-Za-z\d]{12,}/g) ?? [];
-  return UUID.test(start) || words.some((word) => (changes(word) ?? 0) * 5 >= word.length);
+  if (words.some((word) => countChanges(word) * 5 >= word.length)) return true;
+  return start.includes('-') && UUID.test(start);
+}
+
+/** Counts the changes between digits, capitals and small letters, except from a capital to a small letter. */
+function countChanges(word: string): number {
+  let changes = 0;
+  for (let at = 1; at < word.length; at++) {
+    const before = word.charCodeAt(at - 1) >> 5;
+    const next = word.charCodeAt(at) >> 5;
+    if (before !== next && !(before === CAPITALS && next === SMALL_LETTERS)) changes++;
+  }
+  return changes;
 }
 
 /** Returns where the secret begins in the value of a name, or undefined if it has none. */
