@@ -49,7 +49,8 @@ export class ObjectRecords implements ObjectVisitor {
   readonly #rawIndex = new PathIndex();
   readonly #undecoded: string[] = [];
   readonly #readRanges: ReadPlainRanges;
-  #batch: Buffer[] = [];
+  /** Has the bytes from `#writtenBytes` to `#bytes`. */
+  readonly #batch = Buffer.allocUnsafe(BATCH_BYTES);
   #writtenBytes = 0;
   #bytes = 0;
   /** The total size of the files. */
@@ -148,17 +149,24 @@ export class ObjectRecords implements ObjectVisitor {
 
   #add(record: AnyRecord, values: Buffer[], index = this.#index): void {
     const json = Buffer.from(JSON.stringify(record));
-    const bytes = Buffer.concat([Buffer.allocUnsafe(LENGTH_BYTES), json, ...values]);
-    bytes.writeUInt32LE(json.length);
-    index.add(Buffer.from(record.path), { offset: this.#bytes, size: record.size });
-    this.#batch.push(bytes);
-    this.#bytes += bytes.length;
-    if (this.#bytes - this.#writtenBytes >= BATCH_BYTES) this.#flush();
+    const length = Buffer.allocUnsafe(LENGTH_BYTES);
+    length.writeUInt32LE(json.length);
+    const parts = [length, json, ...values];
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    if (this.#bytes - this.#writtenBytes + bytes > BATCH_BYTES) this.#flush();
+    const offset = this.#bytes;
+    if (bytes > BATCH_BYTES) {
+      this.tempFile.write(Buffer.concat(parts));
+      this.#writtenBytes = this.#bytes += bytes;
+    } else {
+      for (const part of parts)
+        this.#bytes += part.copy(this.#batch, this.#bytes - this.#writtenBytes);
+    }
+    index.add(Buffer.from(record.path), { offset, size: record.size });
   }
 
   #flush(): void {
-    this.tempFile.write(Buffer.concat(this.#batch));
-    this.#batch = [];
+    this.tempFile.write(this.#batch.subarray(0, this.#bytes - this.#writtenBytes));
     this.#writtenBytes = this.#bytes;
   }
 

@@ -1,8 +1,13 @@
+import { compareBytes } from '../util/compareBytes';
+
 /** Each block starts with a full path, so a search decodes at most this many paths. */
 const PATHS_PER_BLOCK = 32;
 
 /** Unsorted paths take much more memory, so they are merged in when there are this many, or an eighth of all. */
 const MAX_UNSORTED = 20_000;
+
+/** After this many unsorted paths that are in order among themselves, the following ones probably are too. */
+const MIN_SERIES = 256;
 
 export interface EntryLocation {
   /** The position of an object in the file that stores it. */
@@ -32,9 +37,14 @@ export class PathIndex {
   private last = Buffer.alloc(0);
   private lastLength = 0;
   private unsorted: UnsortedEntry[] = [];
+  private seriesLength = 0;
+  /** Takes all further paths after a series has begun, such as Consul's keys, which follow its services. */
+  private series: PathIndex | undefined;
+  private isSeries = false;
 
   /** Of two equal paths the later one wins, as in a restore. */
   add(path: Buffer, location: EntryLocation): void {
+    if (this.series !== undefined) return this.series.add(path, location);
     const { length } = path;
     const { last, lastLength } = this;
     let shared = 0;
@@ -43,11 +53,7 @@ export class PathIndex {
     const isNext =
       this.count === 0 ||
       (shared === lastLength ? length > shared : (path[shared] ?? -1) > (last[shared] as number));
-    if (!isNext) {
-      this.unsorted.push({ path: path.toString('latin1'), ...location });
-      if (this.unsorted.length >= Math.max(MAX_UNSORTED, this.count / 8)) this.sort();
-      return;
-    }
+    if (!isNext) return this.addUnsorted(path.toString('latin1'), location);
     if (this.count % PATHS_PER_BLOCK === 0) {
       this.blocks.push(this.used);
       this.sums.push(this.sum);
@@ -68,25 +74,45 @@ export class PathIndex {
 
   /** Merges in the paths that were added out of order. Call it before reading. */
   sort(): void {
-    if (this.unsorted.length === 0) return;
-    const sorted = this.unsorted.sort((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
+    const { unsorted, series } = this;
+    if (unsorted.length > 0) {
+      unsorted.sort((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0));
+      const sorted = new PathIndex();
+      for (const [at, entry] of unsorted.entries())
+        if (unsorted[at + 1]?.path !== entry.path)
+          sorted.add(Buffer.from(entry.path, 'latin1'), entry);
+      this.merge(sorted);
+    }
+    if (series === undefined) return;
+    series.sort();
+    this.merge(series);
+  }
+
+  private addUnsorted(path: string, { offset, size }: EntryLocation): void {
+    this.seriesLength = path > (this.unsorted.at(-1)?.path ?? '') ? this.seriesLength + 1 : 0;
+    this.unsorted.push({ path, offset, size });
+    if (this.seriesLength >= MIN_SERIES && !this.isSeries) {
+      this.series = new PathIndex();
+      this.series.isSeries = true;
+    } else if (this.unsorted.length >= Math.max(MAX_UNSORTED, this.count / 8)) this.sort();
+  }
+
+  private merge(later: PathIndex): void {
     const merged = new PathIndex();
-    const early = this.from(Buffer.alloc(0));
-    const takeUntil = (path: Buffer | undefined) => {
-      while (early.isValid) {
-        const order = path === undefined ? -1 : early.compare(path);
-        if (order > 0) return;
-        if (order < 0) merged.add(early.path.subarray(0, early.length), early.location);
-        early.next();
-      }
-    };
-    sorted.forEach(({ path, ...location }, i) => {
-      if (sorted[i + 1]?.path === path) return;
-      const bytes = Buffer.from(path, 'latin1');
-      takeUntil(bytes);
-      merged.add(bytes, location);
-    });
-    takeUntil(undefined);
+    merged.isSeries = this.isSeries;
+    const early = this.cursor(0);
+    const late = later.cursor(0);
+    while (early.isValid || late.isValid) {
+      const order = !late.isValid
+        ? -1
+        : !early.isValid
+          ? 1
+          : compareBytes(early.path, 0, early.length, late.path, 0, late.length);
+      const first = order < 0 ? early : late;
+      merged.add(first.path.subarray(0, first.length), first.location);
+      if (order <= 0) early.next();
+      if (order >= 0) late.next();
+    }
     Object.assign(this, merged);
   }
 
@@ -98,14 +124,15 @@ export class PathIndex {
 
   /** Returns a cursor at the first path that is not before this one. */
   from(path: Buffer): PathCursor {
+    const cursor = this.cursor(0);
     let low = 0;
     let high = this.blocks.length;
     while (high - low > 1) {
       const middle = (low + high) >>> 1;
-      if (this.cursor(middle).compare(path) <= 0) low = middle;
+      if (this.cursor(middle, cursor).compare(path) <= 0) low = middle;
       else high = middle;
     }
-    const cursor = this.cursor(low);
+    this.cursor(low, cursor);
     while (cursor.isValid && cursor.compare(path) < 0) cursor.next();
     return cursor;
   }
@@ -117,15 +144,10 @@ export class PathIndex {
     return cursor;
   }
 
-  private cursor(block: number): PathCursor {
-    const sum = this.sums[block] ?? 0;
-    return new PathCursor(
-      this.bytes,
-      this.blocks[block] ?? 0,
-      block * PATHS_PER_BLOCK,
-      sum,
-      this.count,
-    );
+  /** Moves a cursor to the first path of a block. */
+  private cursor(block: number, cursor = new PathCursor(this.bytes, this.count)): PathCursor {
+    cursor.moveTo(this.blocks[block] ?? 0, block * PATHS_PER_BLOCK, this.sums[block] ?? 0);
+    return cursor;
   }
 
   private ensureCapacity(bytes: number): void {
@@ -152,20 +174,28 @@ class PathCursor {
   /** The first `length` bytes are the path. `next` overwrites them. */
   path = Buffer.allocUnsafe(256);
   length = 0;
-  location: EntryLocation = { offset: 0, size: 0 };
+  /** The number of paths before this one. */
+  rank = 0;
+  /** The total size of their objects. */
+  sum = 0;
+  private at = 0;
+  private offset = 0;
+  private size = 0;
 
-  /**
-   * @param rank the number of paths before this one
-   * @param sum the total size of their objects
-   */
   constructor(
     private readonly bytes: Buffer,
-    private at: number,
-    public rank: number,
-    public sum: number,
     private readonly count: number,
-  ) {
+  ) {}
+
+  moveTo(at: number, rank: number, sum: number): void {
+    this.at = at;
+    this.rank = rank;
+    this.sum = sum;
     this.read();
+  }
+
+  get location(): EntryLocation {
+    return { offset: this.offset, size: this.size };
   }
 
   /** False after the last path. */
@@ -175,13 +205,13 @@ class PathCursor {
 
   next(): void {
     this.rank++;
-    this.sum += this.location.size;
+    this.sum += this.size;
     this.read();
   }
 
   /** Returns a negative number if the cursor's path comes before the given one. */
   compare(path: Buffer): number {
-    return this.path.compare(path, 0, path.length, 0, this.length);
+    return compareBytes(this.path, 0, this.length, path, 0, path.length);
   }
 
   startsWith(prefix: Buffer): boolean {
@@ -202,7 +232,8 @@ class PathCursor {
     this.length = shared + added;
     if (this.length > this.path.length) this.path = Buffer.concat([this.path], this.length * 2);
     for (let to = shared; to < this.length; to++) this.path[to] = this.bytes[this.at++] as number;
-    this.location = { offset: this.readVarint(), size: this.readVarint() };
+    this.offset = this.readVarint();
+    this.size = this.readVarint();
   }
 
   private readVarint(): number {

@@ -64,6 +64,17 @@ export function textValue(text: string, shown = text): Pick<WalkedObject, 'value
   return { value: Buffer.from(text), masked: masked === text ? undefined : Buffer.from(masked) };
 }
 
+const FIND_SECRET = Symbol('findSecret');
+type SecretFinder = Record<typeof FIND_SECRET, () => boolean>;
+
+/** All objects share this getter. V8 stores one of an object's own in the old generation, where it keeps the object alive. */
+const LAZY_SECRET: PropertyDescriptor = {
+  enumerable: true,
+  get(this: SecretFinder) {
+    return this[FIND_SECRET]();
+  },
+};
+
 /** @param read reads from the value, which the masked value and the original follow */
 export function valueObject(
   record: ValueRecord,
@@ -71,18 +82,17 @@ export function valueObject(
   { model, exportObject }: WalkSummary,
 ): ContentsObject {
   const { path, kind, size, secret, fingerprint, facts, changed, valueBytes, maskedBytes } = record;
-  const unreadable = defined({ unreadable: record.unreadable });
   const isHidden = secret && maskedBytes === undefined;
   const stored = () => read(0, valueBytes);
   const shown = (value: Buffer) => {
     if (isHidden) return Buffer.from(MASK);
     return maskedBytes === undefined ? maskBytes(value) : read(valueBytes, maskedBytes);
   };
-  return {
+  const object: Omit<ContentsObject, 'secret'> & SecretFinder = {
     path,
     kind,
     size,
-    get secret() {
+    [FIND_SECRET]() {
       if (secret) return true;
       const value = stored();
       return shown(value) !== value;
@@ -90,7 +100,7 @@ export function valueObject(
     isVerbatim: record.isVerbatim,
     fingerprint,
     baseFingerprint: record.baseFingerprint,
-    ...unreadable,
+    unreadable: record.unreadable,
     attributes: record.attributes,
     facts,
     changed,
@@ -103,7 +113,7 @@ export function valueObject(
     content(secrets) {
       const value = stored();
       const content = maskedContent(value, secrets ? value : shown(value));
-      return Promise.resolve({ ...content, facts, ...unreadable });
+      return Promise.resolve({ ...content, facts, ...defined({ unreadable: record.unreadable }) });
     },
     original: () =>
       record.originalBytes === undefined
@@ -111,4 +121,5 @@ export function valueObject(
         : read(valueBytes + (maskedBytes ?? 0), record.originalBytes),
     exported: () => exportObject?.({ path, kind, facts, value: stored() }),
   };
+  return Object.defineProperty(object, 'secret', LAZY_SECRET) as typeof object & ContentsObject;
 }

@@ -13,6 +13,7 @@ import type {
   WalkedFile,
   WalkedObject,
 } from '../ports';
+import { compareBytes } from '../util/compareBytes';
 
 /** The bytes of an object's SHA-256 that are kept: one AES block. */
 export const DIGEST_BYTES = 16;
@@ -184,21 +185,4 @@ export function inPathOrder(listing: Listing): number[] {
     return order;
   });
   return equal.size === 0 ? all : all.filter((object) => !equal.has(object));
-}
-
-/** As `Buffer.compare`, whose call costs more than comparing a path. */
-export function compareBytes(
-  a: Uint8Array,
-  aStart: number,
-  aEnd: number,
-  b: Uint8Array,
-  bStart: number,
-  bEnd: number,
-): number {
-  const length = Math.min(aEnd - aStart, bEnd - bStart);
-  for (let i = 0; i < length; i++) {
-    const order = (a[aStart + i] as number) - (b[bStart + i] as number);
-    if (order !== 0) return order;
-  }
-  return aEnd - aStart - (bEnd - bStart);
 }

@@ -14,15 +14,8 @@ import type { NodeNaming } from '../model/nodeRenames';
 import { withPauses } from '../contents/withPauses';
 import type { Differences } from '../model/model';
 import type { Contents, ContentsQuery, CoverageRule } from '../ports';
-import {
-  compareBytes,
-  DIGEST_BYTES,
-  FACTS,
-  inPathOrder,
-  type Listing,
-  pathEnd,
-  pathStart,
-} from './listing';
+import { compareBytes } from '../util/compareBytes';
+import { DIGEST_BYTES, FACTS, inPathOrder, type Listing, pathEnd, pathStart } from './listing';
 import { ABSENT, NO_OBJECT, RowReader, RowWriter, type Run, runOf, type State } from './rows';
 import type { DatedBackup } from '../backups/datedBackup';
 

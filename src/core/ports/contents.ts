@@ -183,7 +183,7 @@ export interface Content {
  */
 export interface EncryptedTempFile {
   /**
-   * Appends synchronously. Don't call it after `append`, whose bytes may still be pending.
+   * Appends a copy synchronously. Don't call it after `append`, whose bytes may still be pending.
    * @throws `contents.noScratch`
    */
   write(bytes: Buffer): void;

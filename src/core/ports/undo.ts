@@ -50,7 +50,10 @@ export interface UndoRequest {
   choices: Pick<RestoreChoices, 'accept' | 'answers'>;
 }
 
-/** An object that gets its version in `from`. A version is undefined if the object does not exist in it. */
+/**
+ * An object that gets its version in `from`. A version is undefined if the object does not exist in it. The versions
+ * may be getters that load them, so do not spread a write, and do not keep the versions of many.
+ */
 export interface UndoWrite {
   path: string;
   kind: string;

@@ -48,6 +48,7 @@ class EncryptedFile implements EncryptedTempFile {
   /** A cache of decrypted pages, by page number. */
   readonly #pages = new Map<number, Buffer>();
   readonly #encryptedPage = Buffer.allocUnsafe(PAGE_BYTES);
+  #lastLoaded = -1;
   #size = 0;
   /** The bytes that are on the disk. The rest is queued. */
   #written = 0;
@@ -85,7 +86,6 @@ class EncryptedFile implements EncryptedTempFile {
   read(offset: number, length: number): Buffer {
     let number = Math.floor(offset / PAGE_BYTES);
     let at = offset - number * PAGE_BYTES;
-    if (at + length <= PAGE_BYTES) return this.#page(number).subarray(at, at + length);
     const all = Buffer.allocUnsafe(length);
     for (let filled = 0; filled < length; at = 0) {
       filled += this.#page(number++).copy(all, filled, at);
@@ -162,11 +162,25 @@ class EncryptedFile implements EncryptedTempFile {
     const counter = Buffer.from(this.#start);
     counter.writeBigUInt64BE(BigInt(begin / CIPHER_BLOCK_BYTES), 8);
     const plain = createDecipheriv(CIPHER, this.#key, counter).update(encrypted);
-    const oldest =
-      this.#pages.size < MAX_CACHED_PAGES ? undefined : this.#pages.keys().next().value;
-    if (oldest !== undefined) this.#pages.delete(oldest);
-    this.#pages.set(number, plain);
-    return plain;
+    const page = this.#bufferFor(number);
+    plain.copy(page);
+    this.#pages.set(number, page);
+    return page;
+  }
+
+  /**
+   * Reuses the buffer of another page, which only a full garbage collection would free. That is the oldest one, or one
+   * that a reader in order has left behind.
+   */
+  #bufferFor(number: number): Buffer {
+    const isInOrder = number === this.#lastLoaded + 1 && this.#pages.has(number - 2);
+    this.#lastLoaded = number;
+    const isFull = this.#pages.size >= MAX_CACHED_PAGES;
+    const [oldest = -1] = isFull ? this.#pages.keys() : [];
+    const replaced = isInOrder ? number - 2 : oldest;
+    const buffer = this.#pages.get(replaced) ?? Buffer.alloc(PAGE_BYTES);
+    this.#pages.delete(replaced);
+    return buffer;
   }
 }
 

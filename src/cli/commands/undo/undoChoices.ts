@@ -69,16 +69,20 @@ export async function withKnownPaths(
   { changes, to }: UndoPlan,
 ): Promise<UndoOptions> {
   const { only, except, overwrite = [], conflict } = withUsualSpellings(options);
+  const policies = Object.entries(conflict?.byPath ?? {});
+  const named = [only, except, overwrite, policies.map(([path]) => path)].flatMap(
+    (paths) => paths ?? [],
+  );
   const all = changes.map(({ path }) => path);
-  const known = new Set(all.flatMap(selectorsOf));
+  const spellings = new Set(named.flatMap((path) => [path, otherSpelling(path)]));
+  const known = new Set(
+    all.flatMap((path) => selectorsOf(path).filter((selector) => spellings.has(selector))),
+  );
   // An object or folder stays as it is, because the command that undoes an undo tells `kv/a` from `kv/a/`.
   const inTree = (path: string) => [path, otherSpelling(path)].find((one) => known.has(one));
   const membersOf = (path: string) => changesAt(path, changes).map(({ id }) => id);
   const pathsAt = (path: string) => [inTree(path) ?? membersOf(path)].flat();
-  const policies = Object.entries(conflict?.byPath ?? {});
-  const unknown = [only, except, overwrite, policies.map(([path]) => path)]
-    .flatMap((paths) => paths ?? [])
-    .find((path) => pathsAt(path).length === 0);
+  const unknown = named.find((path) => pathsAt(path).length === 0);
   if (unknown !== undefined) {
     const error = cliErrors.unknownItem({
       message: `No object at "${unknown}" differs between ${to.live ? 'the backup and the cluster' : 'the two backups'}.`,

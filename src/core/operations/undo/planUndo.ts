@@ -22,7 +22,7 @@ import { whyUnwritable, withSafetyDecided } from '../restore/safetyPlan';
 import { newerThanRestoreLine } from '../restore/newerThanRestore';
 import { isLaterState } from './order';
 import { choicesByChange, chooser, namedPaths, selectorsOf } from './selection';
-import { type Comparison, decideChanges, versionsOf } from './threeVersions';
+import { type Comparison, decideChanges, LazyWrite } from './threeVersions';
 import { DATA_BACKUP_LABEL, NOW } from './undoResult';
 import { safetyEncryptionLines } from '../restore/safetyEncryption';
 
@@ -74,7 +74,9 @@ export async function planUndo(
     context,
   );
   const changes = decided.map((change): UndoChange => {
-    const { cannot, blocker: code, ...note } = prepared.notes.get(change.path) ?? {};
+    const found = prepared.notes.get(change.path);
+    if (found === undefined) return change;
+    const { cannot, blocker: code, ...note } = found;
     if (cannot === true) return { ...change, ...note, action: 'cannot', code: code ?? 'refused' };
     // An overwritten conflict keeps its own reason.
     const reason = [change.reason, note.reason].filter(Boolean).join(' ');
@@ -202,7 +204,7 @@ export function prepareWrites(
   context: RunContext,
 ) {
   const { from, to, now, reports, isEncrypted, undoer } = comparison;
-  const writes = changes.map((change) => versionsOf(change, comparison));
+  const writes = changes.map((change) => new LazyWrite(change, comparison));
   const choices = defined({ accept, answers });
   return undoer.prepare({ writes, from, to, now, reports, isEncrypted, choices }, context);
 }

@@ -93,11 +93,36 @@ export async function allDifferences(
   return (await compareContents(whole(before), whole(after), all, signal)).differences;
 }
 
-export function versionsOf(
+function versionsOf(
   { path, kind }: Pick<Difference, 'path' | 'kind'>,
   { from, to, now }: Trees,
 ): UndoWrite {
   return { path, kind, from: from.find(path), to: to.find(path), now: now.find(path) };
+}
+
+/** Loads a version each time that it is read. All versions of many objects would take kilobytes for each. */
+export class LazyWrite implements UndoWrite {
+  readonly path: string;
+  readonly kind: string;
+  readonly #trees: Trees;
+
+  constructor({ path, kind }: Pick<Difference, 'path' | 'kind'>, trees: Trees) {
+    this.path = path;
+    this.kind = kind;
+    this.#trees = trees;
+  }
+
+  get from() {
+    return this.#trees.from.find(this.path);
+  }
+
+  get to() {
+    return this.#trees.to.find(this.path);
+  }
+
+  get now() {
+    return this.#trees.now.find(this.path);
+  }
 }
 
 export function versionOf(undoer: Undoer, now: ContentsObject | undefined): string | undefined {

@@ -75,12 +75,38 @@ describe('the paths of a tree', () => {
     const nameOf = (number: number) => `kv/${String(number).padStart(6, '0')}`;
     index.add(Buffer.from('service/web'), { offset: 0, size: 0 });
     for (let offset = 0; offset < 50_000; offset++) {
-      index.add(Buffer.from(nameOf(offset % 45_000)), { offset, size: 1 });
+      index.add(Buffer.from(nameOf(44_999 - (offset % 45_000))), { offset, size: 1 });
     }
     assert.ok(index.count > 25_000);
     index.sort();
     assert.equal(index.count, 45_001);
     const offsets = [0, 5000, 44_999].map((number) => index.find(nameOf(number))?.offset);
-    assert.deepEqual(offsets, [45_000, 5000, 44_999]);
+    assert.deepEqual(offsets, [44_999, 39_999, 45_000]);
+  });
+
+  it('may come in a series after later paths, and more may follow a sort', () => {
+    const numbered = (folder: string, length: number) =>
+      Array.from({ length }, (_, at) => `${folder}/${String(at).padStart(5, '0')}`);
+    const keys = numbered('kv', 1000);
+    const rounds = [
+      ['service/web', 'kv/00007', 'node/a', ...keys, 'acl/a', 'service/web', ...keys.slice(0, 500)],
+      [...numbered('config', 300), 'kv/00999', 'zone/a'],
+    ];
+    const index = new PathIndex();
+    const offsets = new Map<string, number>();
+    let offset = 0;
+    for (const paths of rounds) {
+      for (const path of paths) {
+        offsets.set(path, ++offset);
+        index.add(Buffer.from(path), { offset, size: 1 });
+      }
+      index.sort();
+      const sorted = [...offsets.keys()].sort();
+      assert.equal(index.count, sorted.length);
+      for (const [rank, path] of sorted.entries()) {
+        assert.deepEqual([index.at(rank).text(), index.at(rank).sum], [path, rank]);
+        assert.equal(index.find(path)?.offset, offsets.get(path), path);
+      }
+    }
   });
 });
