@@ -14,7 +14,7 @@ import { IndexTable } from './table';
  */
 
 /** Raise it whenever a fingerprint or a rule of coverage changes. A file of another version is made again. */
-const VERSION = 5;
+const VERSION = 6;
 const CIPHER = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;

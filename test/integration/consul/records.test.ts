@@ -90,7 +90,9 @@ describe('Consul: objects other than keys', function () {
     await createPolicy('app');
     const token = await createToken({ Policies: [{ Name: 'app' }], ExpirationTTL: '1h' });
     const local = await createToken({ Policies: [{ Name: 'app' }], Local: true });
-    const before = await recordAt(consul, token.path);
+    const expiry = async () =>
+      Date.parse(String((await recordAt(consul, token.path))?.['ExpirationTime']));
+    const before = await expiry();
     const backup = await cli.backUp();
     for (const { path } of [token, local]) await remove(path);
 
@@ -102,10 +104,7 @@ describe('Consul: objects other than keys', function () {
     assert.match(restored.text, /secret works again/);
     assert.ok(!(byFolder.raw + restored.raw).includes(token.secret));
     assert.deepEqual([await mayWrite(token, 'app'), await mayWrite(local, 'app')], [true, true]);
-    assert.equal(
-      (await recordAt(consul, token.path))?.['ExpirationTime'],
-      before?.['ExpirationTime'],
-    );
+    assert.equal(await expiry(), before);
     assert.equal((await recordAt(consul, local.path))?.['Local'], true);
 
     await cli.follow(restored, GO_BACK);
@@ -155,6 +154,51 @@ describe('Consul: objects other than keys', function () {
     await cli.restore(0, backup, ['acl/policy/used']);
     await cli.follow(relinked, GO_BACK);
     assert.equal(await mayWrite(token, 'used'), false);
+  });
+
+  it('tells subsets without settings apart, and keeps them in a safety backup', async () => {
+    const path = 'config/service-resolver/parts';
+    const putSubsets = (Subsets: Json) =>
+      put('config', { Kind: 'service-resolver', Name: 'parts', Subsets });
+    const subsets = async () => Object.keys((await recordAt(consul, path))?.['Subsets'] ?? {});
+    await putSubsets({ v1: {} });
+    const backup = await cli.backUp();
+    await putSubsets({ v2: {} });
+    const restored = await cli.restore(0, backup, [path]);
+    assert.deepEqual(await subsets(), ['v1']);
+    await cli.follow(restored, GO_BACK);
+    assert.deepEqual(await subsets(), ['v2']);
+  });
+
+  it('has the same objects in a safety backup as in a snapshot of that moment', async () => {
+    const policy = await createPolicy('same');
+    const role = await put('acl/role', { Name: 'same', Policies: [{ Name: 'same' }] });
+    const token = await createToken({ Roles: [{ Name: 'same' }], ExpirationTTL: '1h' });
+    const intention = { SourceName: 'same', DestinationName: 'same', Action: 'deny' };
+    const { ID } = (await requestOk(consul, 'POST', `/v1/${INTENTIONS}`, intention)) as Json;
+    const resolver = { Kind: 'service-resolver', Name: 'same', Subsets: { v1: {} } };
+    const defaults = { Kind: 'service-defaults', Name: 'same' };
+    for (const entry of [resolver, defaults]) await put('config', entry);
+    const backup = await cli.backUp();
+
+    const Description = 'changed';
+    await put(`acl/policy/${policy['ID']}`, { ...policy, Description });
+    await put(`acl/role/${role['ID']}`, { ...role, Description });
+    await put(token.path, { Roles: [{ Name: 'same' }], Description });
+    await put(`${INTENTIONS}/${String(ID)}`, { ...intention, Description });
+    await put('config', { ...resolver, ConnectTimeout: '1m30s' });
+    await put('config', { ...defaults, Protocol: 'http' });
+    const snapshot = await cli.backUp();
+    const paths = [
+      ...['acl/policy', 'acl/role', 'intention/same'].map((folder) => `${folder}/same`),
+      ...[resolver, defaults].map(({ Kind }) => `config/${Kind}/same`),
+      token.path,
+    ];
+    const { text } = await cli.restore(0, backup, paths);
+    const [, safety = ''] = /restore (\w+) --go-back/.exec(text) ?? [];
+    await cli.expectExit(0, ['diff', safety, snapshot]);
+    const { raw } = await cli.expectExit(1, ['diff', safety, backup]);
+    for (const path of paths) assert.ok(raw.includes(`~ ${path}`), path);
   });
 
   it('refuses a token that Consul would not take as it was', async () => {

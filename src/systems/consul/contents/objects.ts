@@ -2,6 +2,7 @@ import { textValue } from '../../../core/contents/storedValue';
 import { coreErrors } from '../../../core/errors';
 import type { ObjectFacts, WalkedObject, WalkSummary } from '../../../core/ports';
 import { MASK } from '../../../core/util/redact';
+import { comparedText, SUBSETS, USER_DEFINED_FIELDS } from './setFields';
 import { decodeRecord, keyOfPath, keyPath } from './records';
 import {
   decodeMsgpack,
@@ -67,7 +68,10 @@ export function recordObjectOf(
 ): WalkedObject {
   const { CreateIndex: _, ModifyIndex: __, ...rest } = value;
   // Only in configuration entries can zero mean something other than "not set".
-  const plain = toApiJson(rest, { zeros: kind === 'config', free: false }) ?? {};
+  const plain = (toApiJson(rest, { zeros: kind === 'config', free: false }) ?? {}) as Record<
+    string,
+    unknown
+  >;
   const json = (fields: object) => `${JSON.stringify(fields, null, 2)}\n`;
   const text = json(plain);
   const texts = textValue(
@@ -77,9 +81,12 @@ export function recordObjectOf(
   const facts = factsOf(value, INDEXES);
   // The size must not give away the length of a secret.
   const size = (texts.masked ?? texts.value).length;
-  return { path, kind, ...texts, size, facts, changed: facts['ModifyIndex'] };
+  const compared = SAVED_KINDS.has(kind) && { compared: comparedText(plain) };
+  return { path, kind, ...texts, ...compared, size, facts, changed: facts['ModifyIndex'] };
 }
 
+/** A safety backup has these as the API returns them, which is not quite as a snapshot stores them. */
+const SAVED_KINDS = new Set(['config', 'intention', 'policy', 'role', 'token']);
 const INDEXES = ['CreateIndex', 'ModifyIndex'];
 const KEY_FACTS = [...INDEXES, 'Flags', 'LockIndex', 'Session'];
 
@@ -93,17 +100,6 @@ function factsOf(fields: RecordFields, names: readonly string[]): ObjectFacts {
   return facts;
 }
 
-/** Fields with user-defined content, in which empty values matter too. */
-export const USER_DEFINED_FIELDS = new Set([
-  'Add',
-  'Arguments',
-  'Config',
-  'Header',
-  'Meta',
-  'Opaque',
-  'Set',
-  'TaggedAddresses',
-]);
 const DURATION_FIELD = /(After|Delay|Interval|Timeout|TTL)$/;
 
 interface JsonOptions {
@@ -137,8 +133,8 @@ function toApiJson(value: RecordValue, options: JsonOptions, field = ''): unknow
     const fields = Object.keys(value)
       .sort()
       .map((name) => {
-        const inner = value[name] ?? null;
-        return [name, toApiJson(inner, inside, name)] as const;
+        const inner = toApiJson(value[name] ?? null, inside, name);
+        return [name, field === SUBSETS ? (inner ?? {}) : inner] as const;
       })
       .filter(([, plain]) => plain !== undefined);
     return fields.length === 0 && !free ? undefined : Object.fromEntries(fields);

@@ -11,7 +11,7 @@ import type {
   RecordStore,
   RecordWrite,
 } from './recordApi';
-import { differingSettings } from './setFields';
+import { differingSettings } from '../contents/setFields';
 
 const SET_BY_CONSUL = new Set(['ID', 'Hash', 'CreateTime', 'CreateIndex', 'ModifyIndex']);
 /** What Consul lets nobody change in a token (hashicorp/consul agent/consul/acl_endpoint.go, tokenSetInternal). */

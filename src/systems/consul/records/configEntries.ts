@@ -7,7 +7,7 @@ import {
   type RecordStore,
   type RecordWrite,
 } from './recordApi';
-import { differingSettings, setFields } from './setFields';
+import { differingSettings, setFields } from '../contents/setFields';
 
 /** A controller writes their `Status` (hashicorp/consul agent/structs/config_entry.go, ControlledConfigEntry). */
 const KINDS_WITH_STATUS = new Set<unknown>(['api-gateway', 'http-route', 'tcp-route']);

@@ -8,7 +8,7 @@ import {
   type RecordStore,
   type RecordWrite,
 } from './recordApi';
-import { differingSettings, setFields } from './setFields';
+import { differingSettings, setFields } from '../contents/setFields';
 
 const PATH = '/v1/connect/intentions';
 const LIST = { purpose: 'list the intentions', needs: 'intentions = "read"' };

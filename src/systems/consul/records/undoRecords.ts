@@ -17,7 +17,7 @@ import { primaryLines } from './primaryLines';
 import { type Json, RecordApi, type RecordAtPath, type RecordWrite } from './recordApi';
 import { isWritableRecord, RecordStores } from './recordStores';
 import { writeRecords } from './recordWriter';
-import { setFields } from './setFields';
+import { setFields } from '../contents/setFields';
 
 const INTENTION_FOLDER = 'intention/';
 /** Since Consul 1.9, intentions are stored in configuration entries. */
@@ -159,7 +159,7 @@ function remarkOf({ path, json, found }: RecordWrite): string | undefined {
 }
 
 async function jsonOf(object: ContentsObject): Promise<Json> {
-  return JSON.parse((await object.content(true))?.bytes.toString() ?? '{}') as Json;
+  return JSON.parse((await object.content(true)).bytes.toString()) as Json;
 }
 
 /** Lists the intentions of an entry that were written with the API from before Consul 1.9. */

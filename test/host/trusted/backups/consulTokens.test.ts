@@ -60,9 +60,9 @@ describe('Deleted tokens of Consul', function () {
     await compareBackup(services, { entry: entry(), backup: entry().backups.at(-1) } as never);
     await until('the list', () => restorableObjects(services).length > 0);
     let labels: string[] = [];
-    services.ui.pick = (items) => {
-      labels = (items as { label: string }[]).map(({ label }) => label);
-      return Promise.reject(new Error('Closed.'));
+    services.ui.pick = async (items) => {
+      labels = (await items).map(({ label }) => label);
+      throw new Error('Closed.');
     };
     await assert.rejects(restoreThis(services));
     assert.deepEqual(
