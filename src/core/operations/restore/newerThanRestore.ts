@@ -65,7 +65,7 @@ export async function newerThanRestoreLine(
   return warning(
     CODE,
     'Going back also discards changes that are newer than the restore',
-    `Changed after the restore: ${truncatedListText(newer)}. Copy these values if you still need them. The new safety backup has them too.`,
+    `Changed after the restore: ${truncatedListText(newer)}. Check whether you still need these values.`,
     { prominent: true },
   );
 }
