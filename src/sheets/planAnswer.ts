@@ -180,11 +180,13 @@ function objectFacts(
     ...active.filter(isUndoChange).flatMap(({ deletes = [] }) => deletes),
   ];
   const harmless = (action: PlannedChange['action']) => {
-    const all = active.filter((one) => one.action === action && !replaces(one));
+    const all = active.filter((change) => change.action === action && !replaces(change));
     // A table has the kind of its dump, and a file that of its volume or folder. So they are named, and not counted.
     const hasTables = all.some(isLiveLoad);
     const mayBeFiles = all.every(({ kind }) => kind === 'volume' || kind === 'folder');
-    const isCounted = all.length > MAX_NAMES && !hasTables && !mayBeFiles;
+    // A count would hide where renamed objects go.
+    const areRenamed = all.every(({ target }) => target !== undefined);
+    const isCounted = all.length > MAX_NAMES && !hasTables && !mayBeFiles && !areRenamed;
     return names(isCounted ? [kindsText(all)] : all.map(overwrittenName));
   };
   const detail = active.filter(replaces).every(isPlacementOnly) ? 'only the placement' : loss;
@@ -197,6 +199,9 @@ function objectFacts(
 }
 
 /** `45 configs, 4 secrets`: the main kinds first, then the most frequent. */
+/** The kind of a change is the top folder of its path, which may be an abbreviation. */
+const nounOf = (kind: string) => ({ kv: 'key', acl: 'ACL object' })[kind] ?? kind;
+
 function kindsText(changes: readonly PlannedChange[]): string {
   const counts = new Map<string, number>();
   for (const { kind } of changes) counts.set(kind, (counts.get(kind) ?? 0) + 1);
@@ -206,7 +211,7 @@ function kindsText(changes: readonly PlannedChange[]): string {
   const rest = sorted.length > MAX_KINDS + 1 ? sorted.splice(MAX_KINDS) : [];
   const others = rest.reduce((sum, [, count]) => sum + count, 0);
   return applicableEntries([
-    ...sorted.map(([kind, count]) => counted(count, kind, pluralOf(kind))),
+    ...sorted.map(([kind, count]) => counted(count, nounOf(kind), pluralOf(nounOf(kind)))),
     others > 0 && counted(others, 'other object'),
   ]).join(', ');
 }

@@ -67,6 +67,18 @@ describe('Keys of a Consul backup', function () {
     assert.deepEqual(await site.read('many/'), numbered('many/', 1280, 'saved'));
   });
 
+  it('are not written while a session has locked them, unless the user accepts that', async () => {
+    const session = textAt(await requestOk(site.consul, 'PUT', '/v1/session/create', {}), 'ID');
+    await site.put({ 'few/1': 'live' });
+    await requestOk(site.consul, 'PUT', `/v1/kv/few/0?acquire=${session}`, Buffer.from('leader'));
+    const values = async () => Object.values(await site.read('few/')).slice(0, 2);
+    const restore = `restore ${backup} --only kv/few/0 --only kv/few/1 --yes`;
+    assert.match((await site.run(restore, 4)).printed, /session has locked it/);
+    assert.deepEqual(await values(), ['leader', 'saved1']);
+    await site.run(`${restore} --accept inUse`);
+    assert.deepEqual(await values(), ['saved0', 'saved1']);
+  });
+
   describe('under another prefix', () => {
     const COPIES = { 'old/news/': 'folder', 'old/news/a': 'one', 'old/news/deep/b': 'two' };
     const renaming = (name: string) =>

@@ -21,7 +21,11 @@ import { renamedPath, renamedText } from './renameKeys';
 import { type KeySummary, readSavedKeys, type SavedKeys, summaryOf } from './savedKeys';
 import { type KeyWrite, KeyWriter, NOT_UTF8_REASON } from './writeKeys';
 
-const LOCKED_REASON = 'A session has locked it. Restore again after the lock is released.';
+const LOCKED = {
+  code: 'inUse',
+  reason:
+    'A session has locked it, and its program relies on the value. Leave it out, or stop that program first.',
+};
 
 type ComparedKey = ComparedObject & { isLocked?: boolean };
 
@@ -124,18 +128,23 @@ function decide(
   live: ComparedKey,
   choices: RestoreChoices,
 ): ObjectChange {
-  if (saved !== undefined) return { ...plannedChange(id, live, choices), bytes: saved.bytes };
-  // Consul would accept the deletion, but the owner of the lock relies on the key.
-  if (live.isLocked) return { ...impossibleChange(id, LOCKED_REASON, choices), code: 'inUse' };
-  return plannedDeletion(id, live, choices);
+  const change =
+    saved === undefined
+      ? plannedDeletion(id, live, choices)
+      : { ...plannedChange(id, live, choices), bytes: saved.bytes };
+  // Consul would accept the write, because its locks bind only those who ask for them.
+  if (!live.isLocked || change.version === undefined) return change;
+  const isAccepted = choices.accept?.includes(LOCKED.code) === true;
+  const decided = isAccepted ? change : impossibleChange(id, LOCKED.reason, choices);
+  return { ...decided, ...LOCKED, acceptable: true };
 }
 
 /** @param saved undefined if the key must not exist */
 function compareKey(saved: KeySummary | undefined, live: LiveKey | undefined): ComparedKey {
   if (live === undefined) return { index: 0, same: saved === undefined, differences: [] };
   const index = live.ModifyIndex;
-  if (saved === undefined)
-    return { index, same: false, differences: [], isLocked: live.Session !== undefined };
+  const isLocked = live.Session !== undefined;
+  if (saved === undefined) return { index, same: false, differences: [], isLocked };
   const now = summaryOf({ value: Buffer.from(live.Value ?? '', 'base64'), flags: live.Flags });
   const differences = [
     ...(now.digest === saved.digest
@@ -143,5 +152,5 @@ function compareKey(saved: KeySummary | undefined, live: LiveKey | undefined): C
       : [`value: ${now.bytes} bytes now, ${saved.bytes} in the backup`]),
     ...(now.flags === saved.flags ? [] : ['flags']),
   ];
-  return { index, same: differences.length === 0, differences };
+  return { index, same: differences.length === 0, differences, isLocked };
 }
