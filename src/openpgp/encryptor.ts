@@ -11,6 +11,7 @@ import { ByteSource, endsEarlyError } from './byteSource';
 import { LITERAL_HEAD, readContent } from './content';
 import { PART_BYTES, streamPacket, Tag } from './packets';
 import { sessionKeyFromPassphrase, writePassphrasePacket } from './passphrasePacket';
+import { prepareKeys, takePreparedKey } from './preparedKeys';
 import { sessionKeyFromPrivateKeys, needsKeyError } from './privateKeys';
 import {
   encryptProtectedData,
@@ -57,6 +58,9 @@ export function createEncryptor(options: EncryptorOptions = {}): Encryptor {
       const sessionKey = randomBytes(32);
       const { packets, keyIds } = await encryptSessionKey(sessionKey, request, now(), s2kCount);
       return { stream: streamOf(encryptMessage(plain, sessionKey, packets), plain), keyIds };
+    },
+    prepare: (request, messages) => {
+      if (request.kind === 'passphrase') prepareKeys(request.passphrase, s2kCount, messages);
     },
     decrypt: async (input, secrets) => {
       deferErrors(input);
@@ -108,7 +112,8 @@ async function encryptSessionKey(
         next: 'Enter a passphrase.',
       });
     }
-    return { packets: writePassphrasePacket(data, request.passphrase, s2k), keyIds: [] };
+    const prepared = await takePreparedKey(request.passphrase, s2k);
+    return { packets: writePassphrasePacket(data, request.passphrase, s2k, prepared), keyIds: [] };
   }
   return encryptSessionKeyForRecipients(data, request, date);
 }

@@ -23,16 +23,33 @@ const VERSION = 4;
 const ITERATED = 3;
 const ARGON2 = 4;
 
+/** The key for a new packet. */
+export interface NewKey {
+  s2k: S2k;
+  key: Buffer;
+}
+
+/** @param count coded */
+export function newS2k(count: number): S2k {
+  return { hash: SHA256, salt: randomBytes(8), count: decodeS2kCount(count) };
+}
+
 /**
  * @param sessionKey of AES-256
  * @param count coded, RFC 4880 section 3.7.1.3
+ * @param prepared derived from this passphrase with this count, and not used before
  */
-export function writePassphrasePacket(sessionKey: Uint8Array, passphrase: string, count: number) {
-  const salt = randomBytes(8);
-  const key = deriveKey({ hash: SHA256, salt, count: decodeS2kCount(count) }, passphrase, 32);
+export function writePassphrasePacket(
+  sessionKey: Uint8Array,
+  passphrase: string,
+  count: number,
+  prepared?: NewKey,
+) {
+  const s2k = prepared?.s2k ?? newS2k(count);
+  const key = deriveKey(s2k, passphrase, 32, prepared?.key);
   const cipher = createCipheriv('aes-256-cfb', key, Buffer.alloc(16));
   const encryptedKey = cipher.update(Buffer.concat([Uint8Array.of(AES256), sessionKey]));
-  const head = Uint8Array.of(VERSION, AES256, ITERATED, SHA256, ...salt, count);
+  const head = Uint8Array.of(VERSION, AES256, ITERATED, SHA256, ...s2k.salt, count);
   return writePacket(Tag.passphraseSession, Buffer.concat([head, encryptedKey, cipher.final()]));
 }
 
@@ -156,9 +173,9 @@ function decodeS2kCount(coded: number): number {
 const derivedKeys = new Map<string, Buffer>();
 const MAX_DERIVED_KEYS = 4;
 
-function deriveKey(s2k: S2k, passphrase: string, length: number): Buffer {
+function deriveKey(s2k: S2k, passphrase: string, length: number, known?: Buffer): Buffer {
   const id = JSON.stringify([s2k.hash, [...s2k.salt], s2k.count, passphrase, length]);
-  const key = derivedKeys.get(id) ?? hashPassphrase(s2k, passphrase, length);
+  const key = known ?? derivedKeys.get(id) ?? hashPassphrase(s2k, passphrase, length);
   derivedKeys.set(id, key);
   for (const old of [...derivedKeys.keys()].slice(0, -MAX_DERIVED_KEYS)) derivedKeys.delete(old);
   return key;
@@ -169,15 +186,10 @@ function deriveKey(s2k: S2k, passphrase: string, length: number): Buffer {
  *
  * @throws `openpgp.unsupported`
  */
-function hashPassphrase({ hash, salt, count }: S2k, passphrase: string, length: number): Buffer {
-  const algorithm = hashes.get(hash);
+function hashPassphrase(s2k: S2k, passphrase: string, length: number): Buffer {
+  const algorithm = hashes.get(s2k.hash);
   if (algorithm === undefined) throw unknownHashError();
-  const once = Buffer.concat([salt, Buffer.from(passphrase, 'utf8')]);
-  const bytes = Math.max(once.length, count);
-  const block = Buffer.alloc(
-    once.length * Math.max(1, Math.floor(HASH_BLOCK_BYTES / once.length)),
-    once,
-  );
+  const { block, bytes } = hashedInput(s2k, passphrase);
   const key: Buffer[] = [];
   for (let made = 0; made < length;) {
     // A key longer than the hash uses more hashes, each prefixed with one more zero byte.
@@ -188,6 +200,17 @@ function hashPassphrase({ hash, salt, count }: S2k, passphrase: string, length: 
     made += part.length;
   }
   return Buffer.concat(key).subarray(0, length);
+}
+
+/** Returns what is hashed: `block`, repeated up to `bytes` bytes. */
+export function hashedInput({ salt, count }: S2k, passphrase: string) {
+  const once = Buffer.concat([salt, Buffer.from(passphrase, 'utf8')]);
+  const bytes = Math.max(once.length, count);
+  const block = Buffer.alloc(
+    once.length * Math.max(1, Math.floor(HASH_BLOCK_BYTES / once.length)),
+    once,
+  );
+  return { block, bytes };
 }
 
 function unknownHashError() {

@@ -118,6 +118,8 @@ export function createOperations(options: OperationsOptions) {
     async (deps, { cluster, newBackupFolder, ...of }: BackupParams, c) => {
       if (newBackupFolder && !isHostedMode(deps, of.mode))
         await openBackupFolder(backupFolderOptions(cluster.backupFolder, c.log)).begin();
+      // For the backup and its stored configuration.
+      if (!isHostedMode(deps, of.mode)) deps.encryptor.prepare?.(deps.encryption, 2);
       const made = await backUp(threaded(deps), of, c);
       if (made.backup === undefined) return made;
       await stopAwaitingRestore(cluster, c);

@@ -52,6 +52,8 @@ export interface Encryptor {
     plain: Readable,
     request: Exclude<EncryptionRequest, { kind: 'none' }>,
   ): Promise<{ stream: Readable; keyIds: string[] }>;
+  /** Begins the slow part of encrypting this many messages in the background. It does not fail. */
+  prepare?(request: EncryptionRequest, messages: number): void;
   /** Throws `core.needsPassphrase`, `core.needsKey`, `openpgp.wrongPassphrase`, `openpgp.damaged`. */
   decrypt(encrypted: Readable, secrets: DecryptionSecrets): Promise<Readable>;
   /**
