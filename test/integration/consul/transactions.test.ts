@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -73,10 +75,39 @@ describe('Keys of a Consul backup', function () {
     await requestOk(site.consul, 'PUT', `/v1/kv/few/0?acquire=${session}`, Buffer.from('leader'));
     const values = async () => Object.values(await site.read('few/')).slice(0, 2);
     const restore = `restore ${backup} --only kv/few/0 --only kv/few/1 --yes`;
-    assert.match((await site.run(restore, 4)).printed, /session has locked it/);
+    assert.match((await site.run(restore, 4)).printed, /uses it as a lock/);
     assert.deepEqual(await values(), ['leader', 'saved1']);
     await site.run(`${restore} --accept inUse`);
     assert.deepEqual(await values(), ['saved0', 'saved1']);
+  });
+
+  it('leave a semaphore to the programs that hold it', async () => {
+    const hold = async () => {
+      const args = ['lock', '-n', '3', '-pass-stdin', 'sem', 'echo holds; cat'];
+      const holder = spawn(site.consul.program, args, {
+        env: {
+          PATH: process.env['PATH'],
+          CONSUL_HTTP_ADDR: site.consul.address,
+          CONSUL_HTTP_TOKEN: MASTER_TOKEN,
+        },
+      });
+      await once(holder.stdout, 'data');
+      return holder;
+    };
+    const holders = [await hold()];
+    try {
+      const earlier = await site.backUp();
+      holders.push(await hold());
+      const { 'sem/.lock': list } = await site.read('sem/');
+      await site.run(`restore ${earlier} --only kv/sem/ --yes`, 3);
+      await site.run(`undo ${earlier} now --only kv/sem/ --yes`, 3);
+      assert.equal((await site.read('sem/'))['sem/.lock'], list);
+    } finally {
+      for (const holder of holders) {
+        holder.stdin.end();
+        await once(holder, 'close');
+      }
+    }
   });
 
   describe('under another prefix', () => {

@@ -16,6 +16,7 @@ import type { Comparisons, ObjectGroup } from '../../shared/objects/steps';
 import type { ConsulClient } from '../api/client';
 import type { LiveKey } from '../api/liveKey';
 import { keyOfPath, KV_FOLDER } from '../contents/records';
+import { isLocked } from './lockedKeys';
 import { visitKeys } from './readKeys';
 import { renamedPath, renamedText } from './renameKeys';
 import { type KeySummary, readSavedKeys, type SavedKeys, summaryOf } from './savedKeys';
@@ -23,8 +24,7 @@ import { type KeyWrite, KeyWriter, NOT_UTF8_REASON } from './writeKeys';
 
 const LOCKED = {
   code: 'inUse',
-  reason:
-    'A session has locked it, and its program relies on the value. Leave it out, or stop that program first.',
+  reason: 'A program uses it as a lock. Leave it out, or stop that program first.',
 };
 
 type ComparedKey = ComparedObject & { isLocked?: boolean };
@@ -132,7 +132,6 @@ function decide(
     saved === undefined
       ? plannedDeletion(id, live, choices)
       : { ...plannedChange(id, live, choices), bytes: saved.bytes };
-  // Consul would accept the write, because its locks bind only those who ask for them.
   if (!live.isLocked || change.version === undefined) return change;
   const isAccepted = choices.accept?.includes(LOCKED.code) === true;
   const decided = isAccepted ? change : impossibleChange(id, LOCKED.reason, choices);
@@ -143,8 +142,8 @@ function decide(
 function compareKey(saved: KeySummary | undefined, live: LiveKey | undefined): ComparedKey {
   if (live === undefined) return { index: 0, same: saved === undefined, differences: [] };
   const index = live.ModifyIndex;
-  const isLocked = live.Session !== undefined;
-  if (saved === undefined) return { index, same: false, differences: [], isLocked };
+  const lock = { isLocked: isLocked(live) };
+  if (saved === undefined) return { index, same: false, differences: [], ...lock };
   const now = summaryOf({ value: Buffer.from(live.Value ?? '', 'base64'), flags: live.Flags });
   const differences = [
     ...(now.digest === saved.digest
@@ -152,5 +151,5 @@ function compareKey(saved: KeySummary | undefined, live: LiveKey | undefined): C
       : [`value: ${now.bytes} bytes now, ${saved.bytes} in the backup`]),
     ...(now.flags === saved.flags ? [] : ['flags']),
   ];
-  return { index, same: differences.length === 0, differences, isLocked };
+  return { index, same: differences.length === 0, differences, ...lock };
 }

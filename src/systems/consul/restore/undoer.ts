@@ -10,6 +10,7 @@ import type {
 import type { ConsulClient } from '../api/client';
 import type { ConsulConnections } from '../connections';
 import { keyOfPath } from '../contents/records';
+import { isLocked } from '../keys/lockedKeys';
 import { isKeyPath } from '../keys/savedKeys';
 import { type KeyWrite, KeyWriter, NOT_UTF8_REASON } from '../keys/writeKeys';
 import { controllerReason } from '../records/configEntries';
@@ -71,8 +72,7 @@ function noteOnKey({ path, from, now }: UndoWrite): UndoNote | undefined {
   if (!isKeyPath(path))
     return refusal('Undo does not support objects in a namespace or partition.');
   if (!isUtf8(keyOfPath(path))) return refusal(NOT_UTF8_REASON);
-  // Consul would accept the write, but the owner of the lock relies on the key.
-  if (now?.facts['Session'] !== undefined)
+  if (now !== undefined && isLocked(now.facts))
     return refusal('A session has locked it. Undo it after the lock is released.');
   return from?.facts['Session'] === undefined ? undefined : { reason: 'Its lock is not restored.' };
 }
