@@ -51,8 +51,11 @@ describe('Consul: objects other than keys', function () {
     for (const path of paths.toReversed()) await remove(path);
     const restored = await cli.restore(0, backup, ['config/']);
     for (const path of paths) assert.ok(await recordAt(consul, path), path);
-    await cli.follow(restored, GO_BACK);
+    assert.doesNotMatch((await cli.follow(restored, GO_BACK)).text, /Changed after the restore/);
     for (const path of paths) assert.equal(await recordAt(consul, path), undefined, path);
+    const alone = await cli.restore(1, backup, ['config/ingress-gateway/edge']);
+    assert.match(alone.text, /select "config\/"/);
+    await cli.restore(0, backup, ['config/']);
   });
 
   it('goes back to the intentions and entries that a restore has replaced', async () => {
@@ -82,7 +85,7 @@ describe('Consul: objects other than keys', function () {
 
     const restored = await cli.restore(0, backup, ['intention/', 'config/service-resolver/slow']);
     assert.deepEqual(await state(), saved);
-    await cli.follow(restored, GO_BACK);
+    assert.doesNotMatch((await cli.follow(restored, GO_BACK)).text, /Changed after the restore/);
     assert.deepEqual(await state(), replaced);
   });
 
@@ -199,6 +202,11 @@ describe('Consul: objects other than keys', function () {
     await cli.expectExit(0, ['diff', safety, snapshot]);
     const { raw } = await cli.expectExit(1, ['diff', safety, backup]);
     for (const path of paths) assert.ok(raw.includes(`~ ${path}`), path);
+  });
+
+  it("finds the management token of the servers' configuration unchanged", async () => {
+    const self = await recordAt(consul, 'acl/token/self');
+    await cli.restore(0, await cli.backUp(), [`acl/token/${String(self?.['AccessorID'])}`]);
   });
 
   it('refuses a token that Consul would not take as it was', async () => {

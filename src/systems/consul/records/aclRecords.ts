@@ -13,7 +13,7 @@ import type {
 } from './recordApi';
 import { differingSettings } from '../contents/setFields';
 
-const SET_BY_CONSUL = new Set(['ID', 'Hash', 'CreateTime', 'CreateIndex', 'ModifyIndex']);
+const SET_BY_CONSUL = new Set(['ID', 'Hash', 'CreateTime', 'CreateIndex', 'ModifyIndex', 'Type']);
 /** What Consul lets nobody change in a token (hashicorp/consul agent/consul/acl_endpoint.go, tokenSetInternal). */
 const FIXED_FIELDS = new Set(['SecretID', 'Local', 'AuthMethod', 'ExpirationTime']);
 /** Consul creates no token that expires sooner. */
@@ -93,8 +93,9 @@ export class AclRecords implements RecordStore {
   }
 
   #tokenObstacle(token: Json, found: Json | undefined, differences: string[]): string | undefined {
-    const { AccessorID, AuthMethod, Rules, Type } = token;
-    if (!AccessorID || Rules || Type)
+    const { AccessorID, AuthMethod, Policies, Rules, Type } = token;
+    // Consul also gives a type to the management token of its configuration, which has a policy.
+    if (!AccessorID || Rules || (Type && !Policies))
       return 'It is a token from before Consul 1.4. Only a whole restore brings it back.';
     if (found !== undefined) {
       const fixed = differences.filter((field) => FIXED_FIELDS.has(field));

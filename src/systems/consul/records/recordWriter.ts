@@ -63,11 +63,18 @@ export async function writeRecords(
       }
     }
     if (rejected.size === pending.length) {
-      for (const [write, error] of rejected) report(failureWithoutSecret(write, error));
+      for (const [write, error] of rejected) report(rejectionOf(write, error));
       return;
     }
     pending = [...rejected.keys()];
   }
+}
+
+function rejectionOf(write: RecordWrite, error: unknown): UndoOutcome {
+  const failure = failureWithoutSecret(write, error);
+  if (write.json === undefined || !write.path.startsWith('config/')) return failure;
+  const advice = 'If it needs other entries, select "config/" to restore them together.';
+  return { ...failure, message: `${failure.message ?? ''} ${advice}` };
 }
 
 /** A proxy may quote the request. */

@@ -17,7 +17,7 @@ import { primaryLines } from './primaryLines';
 import { type Json, RecordApi, type RecordAtPath, type RecordWrite } from './recordApi';
 import { isWritableRecord, RecordStores } from './recordStores';
 import { writeRecords } from './recordWriter';
-import { setFields } from '../contents/setFields';
+import { comparedText, setFields } from '../contents/setFields';
 
 const INTENTION_FOLDER = 'intention/';
 /** Since Consul 1.9, intentions are stored in configuration entries. */
@@ -191,7 +191,7 @@ async function areWrittenAlike(a: ContentsObject, b: ContentsObject): Promise<bo
 
 async function writableText(object: ContentsObject): Promise<string> {
   const json = await jsonOf(object);
-  return JSON.stringify(
+  return comparedText(
     object.kind === 'intention' ? writableIntention(json, false) : writableEntry(json),
   );
 }
