@@ -66,10 +66,6 @@ const encryptionSchema = z.object({
 
 /** The newest version of a manifest that can be read. */
 export const NEWEST_MANIFEST_VERSION = 14;
-/** The version of a safety backup that has only the files that a restore has replaced. */
-export const SOME_FILES_VERSION = 11;
-/** The version of a safety backup that has only the objects that a restore has changed. */
-export const SOME_OBJECTS_VERSION = 14;
 
 export const manifestSchema = z.object({
   /** Each new version of a format has one. See `SnapshotReport.manifestVersion`. */

@@ -41,7 +41,7 @@ import { inventoryReasons } from '../../core/protection/protection';
 import { databaseErrors } from '../../databases/errors';
 import { TABLES_KIND } from '../../databases/safety/formatInfo';
 import { joinedNeeds, untestedNeedsNotes } from '../../core/model/restoreNeeds';
-import { SOME_FILES_VERSION, SOME_OBJECTS_VERSION } from '../../core/model/manifest';
+import { SOME_FILES_VERSION, SOME_OBJECTS_VERSION } from '../../core/model/safetyVersions';
 
 /** Bytes that have no file to seek in. */
 const STREAMED: SourceRef = { kind: 'file', path: STDIN };

@@ -2,7 +2,7 @@ import type { Description, ReadBackup, RecordStat, SnapshotReport } from '../../
 import type { Notice, Sheet, Table } from '../../core/model/sheet';
 import { notUnderstoodNotice } from '../../core/contents/errors';
 import { FACT } from '../../core/model/backupFacts';
-import { SOME_OBJECTS_VERSION } from '../../core/model/manifest';
+import { SOME_OBJECTS_VERSION } from '../../core/model/safetyVersions';
 import { describeSavedObjects } from './savedObjectsSheet';
 import { figure, listNotice, sizeTable } from '../shared/sheetParts';
 import { identityFacts, recordTypesTable, serversTable, verdictNotice } from '../shared/raft/sheet';

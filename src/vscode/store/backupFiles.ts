@@ -1,5 +1,5 @@
 import type { StoredBackup } from '../../core/backups/backup';
-import { SOME_OBJECTS_VERSION } from '../../core/model/manifest';
+import { SOME_OBJECTS_VERSION } from '../../core/model/safetyVersions';
 import { TABLES_KIND } from '../../databases/safety/formatInfo';
 
 /** Whether any file of a backup exists. A copy that the manifest records counts, because its location may be slow. */

@@ -2,7 +2,7 @@
 // would show conflicts, so both compare the cluster with the backup that was restored.
 import { truncatedListText } from '../../../text/figures';
 import { throwIfCancelled } from '../../errors';
-import { SOME_OBJECTS_VERSION } from '../../model/manifest';
+import { SOME_OBJECTS_VERSION } from '../../model/safetyVersions';
 import type { BackupScope, Manifest } from '../../model/model';
 import type { PlanLine } from '../../model/plan';
 import { warning } from '../../model/planLines';

@@ -1,7 +1,7 @@
 import { defined } from '../../util/defined';
 import { runBothOrCancel } from '../../util/concurrent';
 import { coreErrors } from '../../errors';
-import { SOME_OBJECTS_VERSION } from '../../model/manifest';
+import { SOME_OBJECTS_VERSION } from '../../model/safetyVersions';
 import type { HostedRef, Inventory, RestoreChoices } from '../../model/model';
 import type {
   AnyRestorePlan,

@@ -1,6 +1,6 @@
 import { defined } from '../../../core/util/defined';
 import type { ObjectChange } from '../../../core/model/changeTypes';
-import { SOME_OBJECTS_VERSION } from '../../../core/model/manifest';
+import { SOME_OBJECTS_VERSION } from '../../../core/model/safetyVersions';
 import type { BackupScope, RestoreChoices } from '../../../core/model/model';
 import type { PlanLine } from '../../../core/model/plan';
 import { info } from '../../../core/model/planLines';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { SOME_FILES_VERSION } from '../../../core/model/manifest';
+import { SOME_FILES_VERSION } from '../../../core/model/safetyVersions';
 import { incrementalDataSchema } from '../../../core/model/incrementalData';
 import { maskSharePasswords } from '../../../core/util/redact';
 import {
