@@ -44,7 +44,10 @@ export class PathIndex {
 
   /** Of two equal paths the later one wins, as in a restore. */
   add(path: Buffer, location: EntryLocation): void {
-    if (this.series !== undefined) return this.series.add(path, location);
+    if (this.series !== undefined) {
+      this.series.add(path, location);
+      return;
+    }
     const { length } = path;
     const { last, lastLength } = this;
     let shared = 0;
@@ -53,7 +56,10 @@ export class PathIndex {
     const isNext =
       this.count === 0 ||
       (shared === lastLength ? length > shared : (path[shared] ?? -1) > (last[shared] as number));
-    if (!isNext) return this.addUnsorted(path.toString('latin1'), location);
+    if (!isNext) {
+      this.addUnsorted(path.toString('latin1'), location);
+      return;
+    }
     if (this.count % PATHS_PER_BLOCK === 0) {
       this.blocks.push(this.used);
       this.sums.push(this.sum);
