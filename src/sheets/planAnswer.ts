@@ -200,7 +200,7 @@ function objectFacts(
 
 /** `45 configs, 4 secrets`: the main kinds first, then the most frequent. */
 /** The kind of a change is the top folder of its path, which may be an abbreviation. */
-const nounOf = (kind: string) => ({ kv: 'key', acl: 'ACL object' })[kind] ?? kind;
+const nounOf = (kind: string) => (kind === 'kv' ? 'key' : kind);
 
 function kindsText(changes: readonly PlannedChange[]): string {
   const counts = new Map<string, number>();

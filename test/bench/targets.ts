@@ -21,10 +21,12 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   'Show its backup': 8,
   'Show the contents of its backup': 11.5,
   // consul
-  'Back up 200 Consul keys': 1.3,
+  'Back up 200 Consul keys': 1.12,
   'Restore one of 200 Consul keys': 1.12,
-  'Restore 100,000 Consul keys': 1.6,
-  'Plan an undo of 100,000 Consul keys: memory': 1.28,
+  'Plan --only kv/ of 10,000 Consul keys: CPU': 1.1,
+  'Back up 100,000 Consul keys': 1.12,
+  'Restore 100,000 Consul keys': 1.14,
+  'Plan an undo of 100,000 Consul keys: memory': 1.22,
   // contents
   'Open the contents of 200,000 keys': 6.1,
   'Find a value in 200,000 keys': 4.1,

@@ -115,11 +115,18 @@ export class MockConsul implements HistoryCluster {
   } as unknown as ClusterDependencies;
 
   private readonly client = {
+    target: {},
+    json: (path: string) => {
+      if (path === '/v1/agent/self')
+        return Promise.resolve({
+          Config: { Server: true, Datacenter: 'dc1', PrimaryDatacenter: 'dc1' },
+        });
+      const intentions = [...this.keys].filter(([stored]) => stored.startsWith('intention/'));
+      return Promise.resolve(
+        intentions.map(([stored, now]) => ({ ...jsonOf(stored, now), ModifyIndex: now.index })),
+      );
+    },
     getText: (path: string) => {
-      if (path === INTENTIONS) {
-        const all = [...this.keys].filter(([one]) => one.startsWith('intention/'));
-        return reply(all.map(([one, now]) => ({ ...jsonOf(one, now), ModifyIndex: now.index })));
-      }
       const now = this.keys.get(path.slice('/v1/'.length));
       return reply({ ModifyIndex: now?.index }, now ? 200 : 404);
     },
@@ -202,8 +209,7 @@ export class MockConsul implements HistoryCluster {
     for (const { Verb, Key, Value = '' } of steps) {
       if (Verb !== 'check-index') void this.write(`kv/${Key}`, Number(atob(Value)));
     }
-    const KV = { Key: '', Value: null, Flags: 0, ModifyIndex: this.index };
-    return { status: 200, text: JSON.stringify({ Results: [{ KV }] }) };
+    return { status: 200, text: JSON.stringify({ Results: [] }) };
   }
 
   private store(id: string, contents: Contents): void {
