@@ -70,12 +70,13 @@ describe('A person who wants to know what a key was @repeatable', function () {
     await workbench.runCommand('Cluster Backup: Search All Backups…');
     await workbench.quickPickItem('Search Paths and Values').waitFor();
     await workbench.page.keyboard.type('web/\n');
+    await workbench.page.getByText('Found "web/" in 3 objects.').waitFor();
     // Consul also stores the name of a deleted key.
-    await workbench.page.getByText('Found "web/" in 4 objects.').waitFor();
-    await workbench.row(RESULTS, /^Deleted before/);
+    await workbench.row(RESULTS, /^Other data in the backups/);
+    await workbench.row(RESULTS, /^Deleted between/);
     assert.match(
       (await workbench.rows(RESULTS)).join('\n'),
-      /image.*\nUnchanged since.*\nlimits.*\nChanged before.*\npassword.*\nDeleted before/,
+      /image.*\nUnchanged since.*\nlimits.*\nChanged between.*\npassword.*\nDeleted between/,
     );
   });
 

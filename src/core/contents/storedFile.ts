@@ -13,6 +13,7 @@ import { contentsErrors } from './errors';
 import { fingerprintOf } from './fingerprint';
 import { maskedContent } from './maskedContent';
 import { advise, terminalCommand } from '../advice';
+import { includesText } from './textSearch';
 
 /** Larger files are neither shown nor searched. */
 export const MAX_FILE_BYTES = 256 * 1024 ** 2;
@@ -106,7 +107,7 @@ function extentAt(extents: readonly Extent[], position: number): number {
 export function describeFile(file: Omit<WalkedFile, 'checksum'>) {
   const { path, kind, size, attributes, facts = {}, changed } = file;
   const contains = (text: Buffer) =>
-    kind === 'symlink' && Buffer.from(String(attributes?.['link'] ?? '')).includes(text);
+    kind === 'symlink' && includesText(String(attributes?.['link'] ?? ''), text);
   const secret = isSecretFile(path, size);
   return { path, kind, size, attributes, facts, changed, secret, isVerbatim: true, contains };
 }

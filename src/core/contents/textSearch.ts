@@ -2,6 +2,8 @@ const BACKSLASH = 0x5c;
 const EMPTY = Buffer.alloc(0);
 /** How often JSON may be nested in a string of other JSON, plus one. */
 const MAX_ESCAPE_LEVELS = 4;
+/** A character has up to three times the bytes of its other case: the Kelvin sign and "k". */
+const MAX_CASE_GROWTH = 3;
 
 const HEX = '[0-9a-fA-F]';
 const HIGH_SURROGATE = String.raw`\\u[dD][89abAB]${HEX}{2}`;
@@ -11,6 +13,14 @@ const ESCAPE = new RegExp(
   String.raw`((?:${HIGH_SURROGATE})?${CUT_ESCAPE}$|${HIGH_SURROGATE}$)|(?:${HIGH_SURROGATE})?\\u${HEX}{4}|\\["\\/bfnrt]`,
   'g',
 );
+
+/** In lower case, a sigma at the end of a word is another letter, so a part of the word would not match. */
+const withoutCase = (text: string): string => text.toLowerCase().replaceAll('ς', 'σ');
+
+/** How all searches compare: case is ignored. Bytes are read as UTF-8. */
+export function includesText(content: Buffer | string, text: Buffer | string): boolean {
+  return withoutCase(content.toString()).includes(withoutCase(text.toString()));
+}
 
 /**
  * Finds a text in bytes that arrive in blocks, also where JSON escapes any of its characters. The bytes are searched as
@@ -36,10 +46,12 @@ export class TextSearch {
       this.#decoded.push(this.#tail);
     }
     this.#decoded?.push(this.#decode(block));
-    const { length } = this.text;
+    const length = this.text.length * MAX_CASE_GROWTH;
     const border = Buffer.concat([this.#tail, block.subarray(0, length)]);
     this.isFound =
-      this.#decoded?.isFound === true || border.includes(this.text) || block.includes(this.text);
+      this.#decoded?.isFound === true ||
+      includesText(border, this.text) ||
+      includesText(block, this.text);
     this.#tail = Buffer.concat([this.#tail, block.subarray(-length)]).subarray(-length);
   }
 
@@ -65,7 +77,7 @@ function decodeEscape(escape: string): string {
 
 /** Like `TextSearch`, for bytes that are in memory. */
 export function containsText(bytes: Buffer, text: Buffer): boolean {
-  if (!bytes.includes(BACKSLASH)) return bytes.includes(text);
+  if (!bytes.includes(BACKSLASH)) return includesText(bytes, text);
   const search = new TextSearch(text);
   search.push(bytes);
   return search.isFound;

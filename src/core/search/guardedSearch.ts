@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { includesText } from '../contents/textSearch';
 import { maskText } from '../masking/mask';
 import type { ContentsObject } from '../ports';
 import type { SearchOutcome } from './search';
@@ -27,9 +28,9 @@ export async function searchGuarded(object: ContentsObject, text: string): Promi
 }
 
 function containsWords(value: string, words: string): boolean {
-  if (!value.includes(words)) return false;
+  if (!includesText(value, words)) return false;
   const literal = words.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
   // In JSON, a word can follow an escaped line break.
   const start = String.raw`(?:(?<![\p{L}\p{N}])|(?<=\\[nrt]))`;
-  return new RegExp(String.raw`${start}${literal}(?![\p{L}\p{N}])`, 'u').test(value);
+  return new RegExp(String.raw`${start}${literal}(?![\p{L}\p{N}])`, 'iu').test(value);
 }

@@ -1,5 +1,6 @@
 import { lacksValue } from '../contents/fingerprint';
 import { isRawPath, RAW_FOLDER, RAW_KIND } from '../contents/rawRecords';
+import { includesText } from '../contents/textSearch';
 import { throwIfCancelled } from '../errors';
 import type { Contents, ContentsObject, ContentsQuery } from '../ports';
 
@@ -64,7 +65,7 @@ export async function* searchRaw(
 }
 
 function isInPath({ path }: ContentsObject, text: string, by: SearchQuery['by']): boolean {
-  return by !== 'value' && path.toLowerCase().includes(text.toLowerCase());
+  return by !== 'value' && includesText(path, text);
 }
 
 interface FoundObjects {
@@ -77,8 +78,8 @@ interface FoundObjects {
 }
 
 /**
- * Finds objects with a text in their path (ignoring case) or in their value (exactly), and then raw records. `next`
- * continues after the limit.
+ * Finds objects with a text in their path or in their value, and then raw records. Case is ignored. `next` continues
+ * after the limit.
  */
 export async function searchContents(
   contents: Contents,

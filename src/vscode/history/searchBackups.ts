@@ -56,7 +56,7 @@ export async function searchBackups(
       ? typed
       : await ui.input({
           title,
-          prompt: `Enter the text to find. Case is ignored${by === 'path' ? '' : ' in paths, but not in values'}.`,
+          prompt: 'Enter the text to find. Case is ignored.',
           password: secrets,
           validateInput: (value) => (value === '' ? 'Enter at least one character.' : undefined),
         });

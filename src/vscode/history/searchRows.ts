@@ -22,6 +22,8 @@ import { type ClusterEntry, entryTitle } from '../../runtime/cluster/clusterEntr
 
 /** More rows below one row would make the view slow. */
 const MAX_ROWS = 500;
+/** What raw records are called here. */
+const OTHER_DATA = 'other data in the backups';
 
 export interface SearchedEntry {
   entry: ClusterEntry;
@@ -49,7 +51,7 @@ export class SearchResults {
   readonly notSearched: { name: string; part: NotSearched; cluster?: SearchedEntry }[] = [];
   state: 'running' | 'done' | 'cancelled' | 'failed' = 'running';
   /** For each cluster, by path. */
-  readonly #matches: Map<string, ShownMatch>[];
+  readonly #matches: Record<'objects' | 'raw', Map<string, ShownMatch>>[];
 
   /** @param isEverything the search was started for all clusters */
   constructor(
@@ -57,11 +59,14 @@ export class SearchResults {
     readonly query: HistoryQuery,
     readonly isEverything: boolean,
   ) {
-    this.#matches = clusters.map(() => new Map<string, ShownMatch>());
+    this.#matches = clusters.map(() => ({ objects: new Map(), raw: new Map() }));
   }
 
   addMatches(at: number, { matches, isFinal }: FoundMatches): void {
-    for (const match of matches) this.#matches[at]?.set(match.path, { ...match, isFinal });
+    for (const match of matches) {
+      const list = isRawPath(match.path) ? 'raw' : 'objects';
+      this.#matches[at]?.[list].set(match.path, { ...match, isFinal });
+    }
   }
 
   addNotSearched(at: number, parts: readonly NotSearched[]): void {
@@ -75,17 +80,17 @@ export class SearchResults {
   summary(): string {
     const { text, secrets } = this.query;
     const subject = secrets ? 'the hidden text' : `"${text}"`;
-    const count = this.#matches.reduce((sum, { size }) => sum + size, 0);
+    const count = this.#matches.reduce((sum, { objects }) => sum + objects.size, 0);
     const objects = counted(count, 'object');
     if (this.state === 'running') return `Searching for ${subject}: ${objects} so far…`;
     if (this.state !== 'done') {
       const ending = this.state === 'failed' ? 'failed' : 'was cancelled';
       return `The search for ${subject} ${ending}. The results are incomplete.`;
     }
-    const found =
-      count > 0
-        ? `Found ${subject} in ${objects}.`
-        : `No matches for ${subject}${this.notSearched.length > 0 ? ' in what was searched' : ''}.`;
+    const inNoObject = this.#matches.some(({ raw }) => raw.size > 0)
+      ? `Found ${subject} in no object, but in ${OTHER_DATA}.`
+      : `No matches for ${subject}${this.notSearched.length > 0 ? ' in what was searched' : ''}.`;
+    const found = count > 0 ? `Found ${subject} in ${objects}.` : inNoObject;
     // Many matches push "Not searched" out of sight.
     const has = (reason: string) => this.notSearched.some(({ part }) => part.reason === reason);
     return applicableEntries([
@@ -98,17 +103,20 @@ export class SearchResults {
   rows(): SearchRow[] {
     const rows = this.clusters.flatMap((cluster, at): SearchRow[] => {
       const matches = this.#matches[at];
-      if (matches === undefined || matches.size === 0) return [];
+      if (matches === undefined || matches.objects.size + matches.raw.size === 0) return [];
+      const { objects, raw } = matches;
       const { key } = cluster.entry;
       const sheet = {
         icon: 'server',
         title: entryTitle(cluster.entry),
-        words: [counted(matches.size, 'object')],
+        words: [counted(objects.size, 'object')],
       };
-      const children = () =>
-        limitedRows(key, rawLast(matches.values()), matches.size, (match) =>
-          this.#matchRow(cluster, match),
-        );
+      const rowsOf = (id: string, list: typeof objects) =>
+        limitedRows(id, list.values(), list.size, (match) => this.#matchRow(cluster, match));
+      const children = () => [
+        ...rowsOf(key, objects),
+        ...(raw.size === 0 ? [] : [otherDataRow(key, raw.size, (id) => rowsOf(id, raw))]),
+      ];
       return [{ id: key, sheet, children, isExpanded: true }];
     });
     if (this.notSearched.length === 0) return rows;
@@ -147,9 +155,7 @@ export class SearchResults {
     const changesRow = changes &&
       isFinal && { id: `${id} changes`, sheet: changesSheet(changes), history };
     const isNewestUnknown = match.inNewest === null;
-    const { name, folder } = isRawPath(path)
-      ? { name: 'Internal record', folder: path }
-      : splitPath(path);
+    const { name, folder } = isRawPath(path) ? { name: path, folder: '' } : splitPath(path);
     return {
       id,
       sheet: {
@@ -175,23 +181,41 @@ export class SearchResults {
   }
 }
 
-function rawLast(matches: Iterable<ShownMatch>): ShownMatch[] {
-  return [...matches].sort((a, b) => Number(isRawPath(a.path)) - Number(isRawPath(b.path)));
+function otherDataRow(
+  clusterKey: string,
+  count: number,
+  rowsOf: (id: string) => SearchRow[],
+): SearchRow {
+  const id = `${clusterKey} raw`;
+  const explanation =
+    'The cluster also stores data about its objects, such as earlier settings and the names of deleted keys.';
+  const sheet: RowSheet = {
+    icon: 'ellipsis',
+    title: capitalised(OTHER_DATA),
+    words: [counted(count, 'match', 'matches')],
+    notices: [{ tone: 'info', title: explanation }],
+    screenReaderHint: explanation,
+  };
+  return { id, sheet, children: () => rowsOf(id) };
 }
 
-/** `Changed before 3 May 10:00`, or `Unchanged since 1 May 10:00`. */
+/** `Changed between 3 May 10:00 and 14:00`, or `Unchanged since 1 May 10:00`. */
 function changesSheet({ count, last }: NonNullable<HistoryMatch['changes']>): RowSheet {
   const screenReaderHint = 'shows the history';
   if (last.undated) return { icon: 'question', title: 'At an unknown time', screenReaderHint };
-  const time = timeText(last.created);
-  if (count === 0) return { icon: 'dash', title: `Unchanged since ${time}`, screenReaderHint };
+  const { after, created, change } = last;
+  if (count === 0 || after === undefined)
+    return { icon: 'dash', title: `Unchanged since ${timeText(created)}`, screenReaderHint };
   const { title, when } = versionTexts(last);
+  // Otherwise the object would seem to be in no earlier backup.
+  const again = change === 'added' && count > 1 ? ' again' : '';
+  const end = dayText(after.created) === dayText(created) ? clockText(created) : timeText(created);
   return {
-    icon: CHANGE_ICONS[last.change],
-    title: `${title} before ${time}`,
+    icon: CHANGE_ICONS[change],
+    title: `${title}${again} between ${timeText(after.created)} and ${end}`,
     facts: [
       [title, when],
-      ['Changes', count],
+      ['Changes in all backups', count],
     ],
     screenReaderHint,
   };
@@ -262,6 +286,10 @@ function limitedRows<T>(
   for (const item of items) if (rows.push(rowOf(item)) === MAX_ROWS) break;
   if (count === rows.length) return rows;
   const words = ['"cluster-backup find --all --json" lists all of them'];
-  const sheet = { icon: 'ellipsis', title: `${countText(count - rows.length)} more`, words };
+  const sheet = {
+    icon: 'ellipsis',
+    title: `${countText(count - rows.length)} more are not listed`,
+    words,
+  };
   return [...rows, { id: `more ${id}`, sheet }];
 }

@@ -84,7 +84,9 @@ async function askAddress(
     title,
     placeHolder: 'Select a host, or enter USER@HOST',
     itemsFor: (typed) => {
-      const known = [...addresses].flatMap(itemsOf).filter(({ label }) => label.includes(typed));
+      const known = [...addresses]
+        .flatMap(itemsOf)
+        .filter(({ label }) => label.toLowerCase().includes(typed.toLowerCase()));
       const items = new Map(
         [...[typed].flatMap(itemsOf), ...known].map((item) => [item.label, item]),
       );

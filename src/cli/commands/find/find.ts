@@ -17,7 +17,7 @@ export function findCommand(program: Command, withCli: WithCli): void {
     .addArgument(
       new BackupArgument('<source>', `${SOURCE_HELP}; leave it out with --all and --cluster`),
     )
-    .argument('<text>', 'text to find; case is ignored in paths, but not in values')
+    .argument('<text>', 'text to find; case is ignored')
     .option(
       '--all',
       'search all backups of all clusters; for a password, leave out the text to be asked for it, or use - for standard input',

@@ -24,6 +24,18 @@ describe('Searching a streamed file', () => {
     assert.equal(outcomeOf(`one ${long} two`, 'three'), 'noMatch');
   });
 
+  it('ignores case in any script, also in JSON’s escapes', () => {
+    assert.equal(outcomeOf('image: shop/web:4.1', 'Shop/Web:4.1'), 'match');
+    assert.equal(outcomeOf('in MÜNCHEN und Köln', 'münchen UND KÖLN'), 'match');
+    assert.equal(outcomeOf('"M\\u00dcNCHEN"', 'münchen'), 'match');
+    // The Kelvin sign has three bytes, and its lower case has one.
+    assert.equal(outcomeOf('at \u212a\u212a\u212a\u212a.', 'kkkk'), 'match');
+    // In lower case, a sigma at the end of a word is another letter.
+    assert.equal(outcomeOf('ΟΔΟΣΑ', 'ΟΔΟΣ'), 'match');
+    assert.equal(outcomeOf('München', 'Munchen'), 'noMatch');
+    assert.ok(containsText(Buffer.from('\xff\xc3SHOP', 'latin1'), Buffer.from('shop')));
+  });
+
   it('finds a text in all escapes of JSON, also in nested JSON', () => {
     const text = 'a&<"\\/ü\n😀z';
     const escaped = (characters: RegExp, hex = (digits: string) => digits) =>

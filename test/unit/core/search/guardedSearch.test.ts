@@ -11,7 +11,7 @@ function objectOf(text: string, path = 'kv/app/config', isSecret = false): Conte
 describe('A guarded search', () => {
   it('finds whole words, and takes the text literally', async () => {
     const object = objectOf('{"host": "db1.internal", "motd": "one\\ntwo (a+b)"}');
-    for (const text of ['db1.internal', 'internal', 'two', '(a+b)']) {
+    for (const text of ['db1.internal', 'INTERNAL', 'two', '(a+b)']) {
       assert.equal(await searchGuarded(object, text), 'match', text);
     }
     for (const text of ['d', 'db', 'db1.int', 'nternal', 'db1.inter.al']) {

@@ -33,22 +33,24 @@ describe('the rows of a search in all backups', () => {
     assert.equal(new Set(ids).size, ids.length);
   });
 
-  it('have raw records last, and say what they are', () => {
-    const [cluster] = resultsOf(
-      'done',
-      { path: 'raw/Tombstone/1' },
-      { path: 'service/web' },
-    ).rows();
+  it('have raw records in one closed row at the end, and do not count them as objects', () => {
+    const raw = { path: 'raw/Tombstone/1' };
+    const results = resultsOf('done', raw, { path: 'service/web' });
+    const [cluster] = results.rows();
+    const rows = cluster?.children?.() ?? [];
     assert.deepEqual(
-      cluster?.children?.().map(({ sheet }) => [sheet.title, sheet.words]),
+      rows.map(({ sheet, isExpanded = false }) => [sheet.title, isExpanded]),
       [
-        ['web', ['service']],
-        ['Internal record', ['raw/Tombstone/1']],
+        ['web', true],
+        ['Other data in the backups', false],
       ],
     );
-    assert.deepEqual(
-      cluster.children().map(({ isExpanded }) => isExpanded),
-      [true, false],
+    assert.equal(rows[1]?.children?.()[0]?.sheet.screenReaderTitle, raw.path);
+    assert.deepEqual(cluster?.sheet.words, ['1 object']);
+    assert.equal(results.summary(), 'Found "x" in 1 object.');
+    assert.equal(
+      resultsOf('done', raw).summary(),
+      'Found "x" in no object, but in other data in the backups.',
     );
   });
 
@@ -67,8 +69,10 @@ describe('the rows of a search in all backups', () => {
         .join();
     };
     assert.match(titleOf(0, 'added'), /^Unchanged since \d Mar[^,]*$/);
-    assert.match(titleOf(2, 'changed'), /^Changed before \d Mar[^,]*$/);
-    assert.match(titleOf(1, 'removed'), /^Deleted before \d Mar[^,]*$/);
+    assert.match(titleOf(2, 'changed'), /^Changed between \d Mar [\d: ]+ and [\d:]+$/);
+    assert.match(titleOf(1, 'removed'), /^Deleted between \d Mar[^,]*$/);
+    assert.match(titleOf(1, 'added'), /^Added between /);
+    assert.match(titleOf(2, 'added'), /^Added again between /);
   });
 
   it('say in the summary that backups were left out', () => {
