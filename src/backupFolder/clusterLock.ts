@@ -11,6 +11,7 @@ import { errnoOf, backupFolderError, backupFolderErrors } from '../host/fs/error
 import { writeNewFile } from '../host/fs/files';
 import { CHECK_LOCK, COPY_LOCK, DEAD_SUFFIX, LOCK, TEMP_SUFFIX } from './names';
 import { newOwner, ownerHasEnded, ownerSchema } from '../host/locks/processOwner';
+import { utcTimeText } from '../text/terminal';
 import { makeClusterFolder } from './writer';
 
 const holderSchema = z.object({ ...ownerSchema.shape, purpose: z.string(), since: z.string() });
@@ -188,15 +189,29 @@ async function releaseLock(
   }
 }
 
+/** By the purpose of a lock. */
+const WORK_TEXTS: Readonly<Record<string, string>> = {
+  backup: 'a backup',
+  restore: 'a restore',
+  undo: 'an undo',
+  verify: 'a verification',
+  copy: 'a copy',
+  prune: 'the deletion of old backups',
+  encrypting: 'their encryption',
+  adopt: 'an import',
+  refill: 'a download from their copies',
+  move: 'a move to another folder',
+};
+
 async function lockedError(paths: LockPaths, { cluster, kind = 'work' }: LockOptions) {
   const holder = await readHolder(paths);
   const holderText =
     holder === undefined
-      ? 'another process'
-      : `${holder.host}:${holder.pid} since ${holder.since} (${holder.purpose})`;
+      ? ' by another program'
+      : `: ${WORK_TEXTS[holder.purpose] ?? 'other work'} is running on the machine ${holder.host}, since ${utcTimeText(holder.since)}`;
   const doing = { work: 'are in use', check: 'are being verified', copy: 'are being copied' }[kind];
   return backupFolderErrors.locked({
-    message: `The backups of "${cluster}" ${doing} by ${holderText}.`,
+    message: `The backups of "${cluster}" ${doing}${holderText}.`,
     cause: holder && {
       purpose: holder.purpose,
       host: holder.host,

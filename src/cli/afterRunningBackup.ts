@@ -18,11 +18,11 @@ export async function afterRunningBackup(
 ): Promise<RunContext> {
   if (dryRun) return context;
   let hasAnnounced = false;
-  const onWait = ({ purpose, host, pid, since }: LockHolder) => {
+  const onWait = ({ purpose, host, since }: LockHolder) => {
     if (hasAnnounced) return;
     hasAnnounced = true;
     out.announce(
-      `Waiting for the ${purpose} of "${name}" that ${host}:${pid} began at ${utcTimeText(since)}. To cancel, press Ctrl+C.`,
+      `Waiting for the ${purpose} of "${name}" that the machine ${host} began at ${utcTimeText(since)}. To cancel, press Ctrl+C.`,
     );
   };
   const waiting = { ...context, onWait };

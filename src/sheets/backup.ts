@@ -240,14 +240,14 @@ export function backupFacts(backup: BackupFile, context: BackupContext): List<Fa
           { detail: `imported ${time(manifest.created)}`, row: 'age not known' },
         ]
       : [FACT.created, takenAt, { as: 'time', row: true }],
-    changes && [FACT.sincePreviousBackup, changesText(changes), { row: true }],
+    changes && [FACT.sincePreviousBackup, changesText(changes, 'object'), { row: true }],
     ...sizeFacts(manifest),
     [FACT.raftIndex, raftIndexOf(snapshot)],
     [FACT.raftTerm, snapshot.term],
     // Only Raft gives a snapshot its own ID. Other formats record the swarm, engine or cluster.
     [snapshot.term === undefined ? FACT.source : FACT.snapshot, snapshot.id, { as: 'code' }],
     [FACT.unpacked, !manifest.incremental && snapshot.size, { as: 'bytes' }],
-    [FACT.mode, manifest.mode, { row: true }],
+    modeFact(manifest.mode, context),
     encryptionFact(manifest.encryption),
     rehearsalFact(manifest, context),
     ['Needed to restore', manifest.neededBy?.join(', ')],
@@ -287,6 +287,10 @@ function storageSection({ manifest }: BackupFile, { backupFolder }: BackupContex
     ...readLive.map((id): Fact => ['Read live', id]),
   ];
   return { id: 'storage', title: 'Storage', facts };
+}
+
+export function modeFact(mode: string | undefined, { system }: BackupContext): Fact {
+  return [FACT.mode, system?.capabilities.modes.find(({ id }) => id === mode)?.title ?? mode];
 }
 
 export const raftIndexOf = (position: Position = {}): number | undefined =>
@@ -365,6 +369,6 @@ export function changesText(changes: Differences, noun?: string): string {
 export function shortChangesText(changes: Differences): string {
   const { added, removed, changed } = changes;
   return changeKindsOf(changes).length > 1
-    ? `${countText(added + removed + changed)} changes`
-    : changesText(changes);
+    ? `${counted(added + removed + changed, 'object')} changed`
+    : changesText(changes, 'object');
 }

@@ -16,7 +16,7 @@ import { FACT } from '../core/model/backupFacts';
 import { ageText, bytesText, capitalised } from '../text/figures';
 import { timeText } from '../text/localTime';
 import { utcTimeText } from '../text/terminal';
-import { type BackupContext, ORIGIN_TEXTS, retentionFacts } from './backup';
+import { type BackupContext, modeFact, ORIGIN_TEXTS, retentionFacts } from './backup';
 
 /** A backup, a component or a restore. */
 type WithState = Omit<HostedPart, 'name'>;
@@ -143,7 +143,7 @@ export function hostedSheet(
       [FACT.copy, typeof noDownload === 'string' && `Not possible. ${noDownload}`],
       [FACT.encryption, booleanText(encrypted, 'With a passphrase', 'Not encrypted')],
       ['Covers', platform?.covers],
-      [FACT.mode, backup.mode, { row: true }],
+      modeFact(backup.mode, context),
       ...backup.facts.filter(([fact]) => platform?.shownFacts?.includes(fact)),
     ],
     sections: [

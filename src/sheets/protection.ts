@@ -24,6 +24,7 @@ const STATES: Readonly<Record<Protection['state'], { text: string; tone: Tone }>
 export function protectionSummary(protection: readonly Protection[], system?: System): string {
   const titles = {
     build: 'build folder',
+    dump: 'database dump',
     objects: 'object type',
     ...system?.capabilities.contents?.kindTitles,
   };

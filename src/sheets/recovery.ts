@@ -34,7 +34,7 @@ const STEP_STATES: Record<RecoveryStep['state'], Omit<Notice, 'title'>> = {
 };
 
 const HANDOVER_ACTIONS = {
-  backup: { title: 'Back Up…', icon: 'cloud-download' },
+  backup: { title: 'Back Up…', icon: 'save' },
   restore: { title: 'Restore from a Backup…', icon: 'history' },
 };
 

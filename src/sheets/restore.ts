@@ -200,11 +200,12 @@ export function restoreEffectParts(plan: AnyPlan): string[] {
 const NOTHING_TO_SAVE = 'Nothing is overwritten.';
 
 /** The short sentence of a dialog and a page. */
-export function safetyBackupText(plan: { safetyBackup: boolean }): string {
+export function safetyBackupText(plan: Pick<AnyPlan, 'safetyBackup' | 'items'>): string {
   if ('needsNoSafetyBackup' in plan) return NOTHING_TO_SAVE;
-  return plan.safetyBackup
-    ? 'A safety backup is made first.'
-    : "No safety backup is made, so you can't revert this.";
+  if (!plan.safetyBackup) return "No safety backup is made, so you can't revert this.";
+  return plan.items.some(({ code }) => code === 'core.safetyEncrypted')
+    ? 'A safety backup is made first, and encrypted with the same passphrase or key as this backup.'
+    : 'A safety backup is made first.';
 }
 
 export function safetyBackupNotice(plan: AnyPlan): Notice {

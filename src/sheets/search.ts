@@ -64,7 +64,7 @@ export function notComparedTexts({
 }: Comparison): string[] {
   return applicableEntries([
     notCompared > 0 &&
-      `${counted(notCompared, 'object')} not compared: only one side contains them, and that part was not read for the other side.`,
+      `${counted(notCompared, 'object')} not compared: a backup leaves out such objects, or they were not read from the running cluster.`,
     valuesNotCompared > 0 &&
       `${counted(valuesNotCompared, 'secret value')} not compared: at least one side was read without values, or without their key.`,
     ...databases.map((database) =>

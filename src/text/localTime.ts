@@ -52,19 +52,31 @@ const BACKUP_ID =
   /"[^"\n]*"|(?<![\w-])((?:the )?)((?:safety )?backup) (0[0-9A-Z]{9})[0-9A-Z]{16}\b(,? (?:from|made) )?/gi;
 /** A quoted text, or a backup on a platform, whose time follows its ID in brackets. */
 const DATED_ID = /"[^"\n]*"|(?<![\w-])((?:safety )?backup) [\w-]+ \((\d{4}-[\d :-]+ UTC)\)/g;
+/** A quoted text, or a backup of Upsun, whose ID contains no time. In "no backup ID", the ID is what the user asked for. */
+const UPSUN_ID =
+  /"[^"\n]*"|(?<![\w-]|\bno )(?:[Tt]he )?((?:[Ss]afety )?[Bb]ackup) [a-z2-7]{26}\b(?:,(?= made ))?/g;
 const ID_DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
+
+function withArticle(noun: string, replaced: string): string {
+  return `${/^[A-Z]/.test(replaced) ? 'The' : 'the'} ${noun.toLowerCase()}`;
+}
 
 /** Nobody types an ID in the editor, whose lists name a backup by its time. */
 function withoutBackupIds(sentence: string, now: Date): string {
   const dated = sentence.replace(DATED_ID, (match, noun?: string, time?: string) =>
     noun === undefined ? match : `the ${noun} of ${time ?? ''}`,
   );
-  return dated.replace(BACKUP_ID, (match, _, noun?: string, digits?: string, ownTime?: string) => {
-    if (noun === undefined || digits === undefined) return match;
-    const saved = digits.split('').reduce((sum, digit) => sum * 32 + ID_DIGITS.indexOf(digit), 0);
-    const article = /^[A-Z]/.test(match) ? 'The' : 'the';
-    return `${article} ${noun.toLowerCase()}${ownTime?.replace(',', '') ?? ` saved ${timeText(saved, now)}`}`;
-  });
+  const withoutUpsunIds = dated.replace(UPSUN_ID, (match, noun?: string) =>
+    noun === undefined ? match : withArticle(noun, match),
+  );
+  return withoutUpsunIds.replace(
+    BACKUP_ID,
+    (match, _, noun?: string, digits?: string, ownTime?: string) => {
+      if (noun === undefined || digits === undefined) return match;
+      const saved = digits.split('').reduce((sum, digit) => sum * 32 + ID_DIGITS.indexOf(digit), 0);
+      return `${withArticle(noun, match)}${ownTime?.replace(',', '') ?? ` saved ${timeText(saved, now)}`}`;
+    },
+  );
 }
 
 /** Rewrites the UTC times and the IDs of backups in a sentence that was written for the command line too, such as an error. */

@@ -60,6 +60,15 @@ const RETIRED = [
   'missed a backup',
   'this place',
   'these places',
+  'selection has grown',
+  'internal record',
+  'and the identity',
+  'not encrypted in it',
+  'since an earlier restore',
+  'unless you leave them out',
+  'only one side contains',
+  'case matters',
+  'matching case',
 ];
 
 /** Files whose texts are not rewritten yet, and pages generated from them. */

@@ -121,6 +121,8 @@ export interface Capabilities {
    */
   inside?: {
     live?: string;
+    /** Two backups differ even if nobody has changed the cluster, so a count of their changes would mislead. */
+    alwaysDiffers?: true;
     /**
      * The smallest part of the cluster that contains an object; by default, all of it. Undefined if the object exists
      * only in backups. A slow part is read only on request.

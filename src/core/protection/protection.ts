@@ -265,8 +265,8 @@ function missingPlaces(cluster: ProtectedCluster, { backup, newer, backUp }: Jud
     ),
     ...unprotected(wider.length > 0 ? [CLUSTER_ID] : [], {
       code: 'selectionWider',
-      label: 'selection has grown',
-      text: `The backup lacks what you have since selected with ${listText(wider.map((one) => `"${one}"`))}.`,
+      label: 'added data not backed up',
+      text: `Since the backup, you have changed ${listText(wider.map((field) => `"${field}"`))} to include more data. It is not backed up yet.`,
       ...fixedBy(backUp, 'backUp'),
     }),
   ];

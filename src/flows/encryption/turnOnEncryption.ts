@@ -36,7 +36,7 @@ export async function turnOnEncryption(
     editConfig(text, ['clusters', name, 'encryption'], encryption),
   );
   if (publicKeys === undefined && policy?.schedules?.length && !caller.reachesSchedules) {
-    const text = `If an agent backs up ${name}, give it the passphrase in ${secretVariable(secret)}.`;
+    const text = `If the scheduled backups of ${name} run in a service that you have set up yourself, give it the passphrase in the environment variable ${secretVariable(secret)}.`;
     caller.dialog.note(text, 'warning');
   }
   return encrypted;

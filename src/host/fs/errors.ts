@@ -67,7 +67,7 @@ export const backupFolderErrors = errorTable('vault', {
    */
   locked: {
     category: 'refused',
-    next: 'Wait until the other process has finished. If it has crashed, the lock is released within seconds.',
+    next: 'Try again when that has finished. If it has crashed, wait a few seconds.',
   },
   /** The lock was lost, e.g. because the machine slept, and the work was stopped. */
   lockLost: {

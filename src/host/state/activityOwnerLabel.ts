@@ -10,6 +10,11 @@ export function activityOwnerLabel(kind: 'editor' | 'command line' | 'agent'): s
   return `${userAtHost()}:${process.pid} (${kind})`;
 }
 
+/** Returns that label for a person: `ann@laptop (editor)`. */
+export function ownerText(owner: string): string {
+  return owner.replace(/:\d+(?= \()/, '').replace(/\(agent\)$/, '(in the background)');
+}
+
 export function isByCommandLine(owner: string): boolean {
   return owner.endsWith('(command line)');
 }

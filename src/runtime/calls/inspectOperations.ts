@@ -145,7 +145,7 @@ function describeUnsupported(
     },
     browsable: false,
     notRestorable: text,
-    exposes: 'what is not encrypted in it.',
+    exposes: 'any secrets in it.',
     vendor: {},
   };
 }

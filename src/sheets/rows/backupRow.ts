@@ -33,13 +33,12 @@ const ROUTINE_FACTS = new Set([
   FACT.created,
   FACT.size,
   FACT.added,
-  FACT.mode,
   FACT.encryption,
   FACT.sincePreviousBackup,
 ]);
 
 /** A tooltip has these facts, and those that a row can show. */
-const TOOLTIP_FACTS = new Set([FACT.kept, FACT.rehearsal, FACT.stored]);
+const TOOLTIP_FACTS = new Set([FACT.mode, FACT.kept, FACT.rehearsal, FACT.stored]);
 
 /** Returns the texts that the tree and quick picks share. */
 export function backupRow(backup: Backup, now: Date, given: BackupContext = {}) {

@@ -28,14 +28,14 @@ export const consulCapabilities: Capabilities = {
   modes: [
     {
       id: 'consistent',
-      title: 'Consistent',
-      description: 'From the leader, with everything written so far. Needs a leader.',
+      title: 'From the leader (consistent)',
+      description: 'Has everything that was written so far. Needs a leader.',
       safetyFallback: 'stale',
     },
     {
       id: 'stale',
-      title: 'Stale',
-      description: 'From any server, also without a leader. May lack the last writes.',
+      title: 'From any server (stale)',
+      description: 'Also works without a leader. May lack the last writes.',
     },
   ],
 };

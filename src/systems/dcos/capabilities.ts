@@ -38,7 +38,7 @@ export const dcosCapabilities: Capabilities = {
   hosted: {
     title: 'On the Master',
     shownFacts: Object.values(SHOWN_FACTS),
-    covers: 'Only Marathon’s state: not the tasks’ data, not Mesos, not other services.',
+    covers: 'Only Marathon’s state, which is the settings of its apps, pods and groups.',
     list: lazy(async () => (await import('./hosted/hostedBackups')).listDcosBackups),
     create: lazy(async () => (await import('./hosted/hostedBackups')).createDcosBackup),
     restore: {

@@ -31,13 +31,13 @@ export const dockerCapabilities = {
   modes: [
     {
       id: 'live',
-      title: 'Live',
+      title: 'Without a pause (live)',
       description:
         'Containers keep running. Files that are written during the backup may be inconsistent.',
     },
     {
       id: 'consistent',
-      title: 'Consistent',
+      title: 'With a short pause (consistent)',
       description:
         'Containers that write to a volume or folder are paused while it is read, for up to 10 seconds. No container is stopped.',
     },

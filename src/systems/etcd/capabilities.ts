@@ -9,13 +9,13 @@ export const etcdCapabilities: Capabilities = {
   modes: [
     {
       id: 'consistent',
-      title: 'Consistent',
+      title: 'Up to date (consistent)',
       description: 'With everything written so far. Needs a leader.',
     },
     {
       id: 'stale',
-      title: 'Stale',
-      description: 'From one member, also without a leader. May lack the last writes.',
+      title: 'From any member (stale)',
+      description: 'Also works without a leader. May lack the last writes.',
     },
   ],
   inside: { live: 'consistent', objectsScope: {}, restores: (path) => path.startsWith('key/') },

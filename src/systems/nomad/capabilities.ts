@@ -35,14 +35,14 @@ export const nomadCapabilities: Capabilities = {
   modes: [
     {
       id: 'consistent',
-      title: 'Consistent',
-      description: 'From the leader, with everything written so far.',
+      title: 'From the leader (consistent)',
+      description: 'Has everything that was written so far.',
       safetyFallback: 'stale',
     },
     {
       id: 'stale',
-      title: 'Stale',
-      description: 'From any server, also without a leader. May lack the last writes.',
+      title: 'From any server (stale)',
+      description: 'Also works without a leader. May lack the last writes.',
     },
   ],
 };

@@ -14,7 +14,8 @@ export const ucpCapabilities: Capabilities = {
     version: 'Made by version',
   },
   usualAnswers: { uninstall: IF_INSTALLED },
-  inside: {},
+  // Each backup has its dumps in a folder that is named after its time.
+  inside: { alwaysDiffers: true },
   modes: [
     {
       id: 'container',

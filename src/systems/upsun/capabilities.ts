@@ -8,14 +8,14 @@ export const upsunCapabilities: Capabilities = {
   modes: [
     {
       id: 'consistent',
-      title: 'Consistent',
+      title: 'With a short pause (consistent)',
       description: 'The site is paused for 15 to 30 seconds. Requests wait, and none is lost.',
       hosted: true,
       unlabelled: true,
     },
     {
       id: 'live',
-      title: 'Live',
+      title: 'Without a pause (live)',
       description: 'The site is not paused. Files written during the backup may be incomplete.',
       hosted: true,
       unlabelled: true,
@@ -53,7 +53,7 @@ export const upsunCapabilities: Capabilities = {
     group: 'Environment',
     shownFacts: Object.values(SHOWN_FACTS),
     covers:
-      'Code and data of one environment, and its resources unless you leave them out. Git does not change.',
+      'A backup has the code and data of one environment, and its CPU, memory and disk sizes. A restore does not change your Git repository.',
     list: lazy(async () => (await import('./hosted/listBackups')).listUpsunBackups),
     create: lazy(async () => (await import('./hosted/createBackup')).createUpsunBackup),
     pin: lazy(async () => (await import('./hosted/backupMarks')).pinUpsunBackup),

@@ -15,8 +15,8 @@ export const vaultCapabilities: Capabilities = {
   modes: [
     {
       id: 'consistent',
-      title: 'Consistent',
-      description: 'From the leader, with everything written so far. Needs an unsealed cluster.',
+      title: 'From the leader (consistent)',
+      description: 'Has everything that was written so far. Needs an unsealed cluster.',
     },
   ],
   // Each login writes these, also our own.

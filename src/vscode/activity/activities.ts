@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import * as vscode from 'vscode';
 import { samePath } from '../../core/util/paths';
+import { ownerText } from '../../host/state/activityOwnerLabel';
 import { dismiss } from '../ui/dismissal';
 import { ACTIVITY_LOG_SCHEME } from './activityLogDocuments';
 import type { Services } from '../services';
@@ -73,7 +74,7 @@ function activityItem(activity: MachineActivity) {
   return {
     label: activityTitle(activity),
     description: `${activity.state} · ${ageText(new Date(activity.started), new Date())}`,
-    detail: activity.by,
+    detail: `Started by ${ownerText(activity.by)}`,
     node: { kind: 'activity', activity } as const,
   };
 }

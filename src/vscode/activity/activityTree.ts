@@ -1,5 +1,6 @@
 import { basename, dirname } from 'node:path';
 import * as vscode from 'vscode';
+import { ownerText } from '../../host/state/activityOwnerLabel';
 import { commands } from '../../ids';
 import type { Activity } from '../../core/operations/activity';
 import { samePath } from '../../core/util/paths';
@@ -168,7 +169,7 @@ export class ActivityTree extends Observable<undefined> {
         ],
         ['Started', started, { as: 'time', row: !running }],
         ['Duration', spanText((Date.parse(finished) - Date.parse(started)) / 1000)],
-        ['Started by', activity.by],
+        ['Started by', ownerText(activity.by)],
         ['Folder', from],
         ['Reason', activity.scheduled && 'scheduled by the policy'],
         ['Subject', !isRefill(activity) && activity.subject],

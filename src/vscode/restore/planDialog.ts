@@ -45,8 +45,13 @@ export function restoreDialog(
 ) {
   const databases = 'databases' in plan ? plan.databases : [];
   const destructive = destructiveChanges(plan.changes ?? []);
-  const overwritten = destructive
-    .filter((change) => !isLiveLoad(change) && (isUndoPlan(plan) || isReplaced(change)))
+  const replaced = destructive.filter(
+    (change) => !isLiveLoad(change) && (isUndoPlan(plan) || isReplaced(change)),
+  );
+  const losesSettings = ({ kind }: PlannedChange) => kind === 'service' && !isUndoPlan(plan);
+  const services = replaced.filter(losesSettings).map(({ id }) => id);
+  const overwritten = replaced
+    .filter((change) => !losesSettings(change))
     .map((change) => {
       const name = shareName(change) ?? change.id;
       const database = databases.find(({ place }) => place === change.id);
@@ -58,6 +63,8 @@ export function restoreDialog(
   const counts = restoreEffectParts(plan).join(', ');
   const effect = isHostedPlan(plan) ? '' : `From ${backup}${counts && `: ${counts}`}.`;
   const losses = lossLines(plan.items, overwritten, wordsOf(plan).overwritten);
+  if (services.length > 0)
+    losses.push(`The present settings of ${truncatedListText(services, MAX_NAMES)} are lost.`);
   if (isUndoPlan(plan))
     return {
       ...dialog(message, [restoreEffectText(plan)], losses, plan),

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import type { Backup } from '../../core/backups/backup';
 import { originOf } from '../../core/backups/hostedPolicy';
 import type { HostedBackup } from '../../core/model/model';
 import { type AnyRestorePlan, isHostedPlan } from '../../core/model/plan';
@@ -23,7 +24,10 @@ export function sourceName(
   if (isHostedPlan(plan)) return hostedName(plan.backup);
   const listed = id === undefined ? undefined : store.findBackup(entry, id);
   if (listed === undefined) return basename(file);
-  const { backup } = listed;
+  return listedSourceName(listed.backup);
+}
+
+export function listedSourceName(backup: Backup): string {
   return backup.safety ? safetyBackupName(backup.created) : backupName(backup);
 }
 

@@ -18,6 +18,7 @@ import { closeUnusedPlan, showRestorePlan } from './restorePlanPanel';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import { isSafetyBackupEnabled } from '../settings';
+import { listedSourceName } from './sourceName';
 import { backupName, hasFile } from '../tree/backupItem';
 import { backupPicks, chooseCluster } from '../commands/choose';
 import { compareBackupObjectWithLive } from '../documents/compareObject';
@@ -182,7 +183,7 @@ function openUndoPage(
     dryRun: false,
     reverts,
     way,
-    backupName: sides.name,
+    backupName: reverts ? listedSourceName(backup) : sides.name,
     baseName: base && backupName(base),
     safetyBackup: isSafetyBackupEnabled(),
     replan: undoReplanner(services, entry, target),

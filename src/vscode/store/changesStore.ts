@@ -51,7 +51,7 @@ export class ChangesStore extends Observable<ClusterEntry> {
 
   /** Starts the missing comparisons when a cluster's backups are shown. */
   open(entry: ClusterEntry): void {
-    if (entry.silence) return;
+    if (entry.silence !== undefined || entry.definition.capabilities.inside?.alwaysDiffers) return;
     // Its result redraws the backups, which opens them again.
     if ([...this.#requests].some(({ key }) => key === entry.key)) return;
     const pairs = [...this.#previousIds(entry)]

@@ -54,7 +54,7 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
   });
   const uncounted = shown.differences === undefined ? ' The objects could not be compared.' : '';
   // The banner of a possible restore says what it costs.
-  const cost = plan.possible ? '' : 'All that was written since the backup is lost.';
+  const cost = plan.possible ? '' : 'A restore would delete all changes since the backup.';
   const lead = isDone
     ? `The whole cluster was replaced.${uncounted || (effects.length === 0 ? ' No object had differed.' : '')}`
     : (cost + uncounted).trim();

@@ -47,7 +47,7 @@ describe('The agent that shares a backup folder with another machine', function 
     await at.configure({ prod: { system: 'consul', address: consul.address, policy } });
     await lockFromElsewhere();
     agent = startAgent(at);
-    await agent.waitForOutput(/prod: .*in use by elsewhere:4711/);
+    await agent.waitForOutput(/prod: .*is running on the machine elsewhere/);
     assert.deepEqual(
       (await at.backupFolderFiles()).filter((name) => name.endsWith('.manifest.json')),
       [],

@@ -117,7 +117,7 @@ describe('Secrets, times and downloads of commands on a server', () => {
     const setHeartbeat = (time: string) => server.run(`touch -d '${time}' ${lock}`);
     await server.run(`mkdir ${lock} && cat > ${lock}.json`, holder);
     await setHeartbeat('1 hour');
-    const waiting = /Waiting for the backup of "prod" that elsewhere:4711/;
+    const waiting = /Waiting for the backup of "prod" that the machine elsewhere began/;
     await run('backup prod', 130, [[waiting, () => '\x03']]);
     const endHeartbeat = () => setHeartbeat('1 minute ago').then(() => '');
     assert.match(await run('backup prod', 0, [[waiting, endHeartbeat]]), /Waiting[^]*Backed up/);

@@ -215,7 +215,7 @@ describe('Upsun: the retention settings', function () {
     const [main, eu] = goes;
     assert.match(
       main?.title ?? '',
-      /^\d backups? of main will be deleted earlier: \S+ (at once|on \d{4}-\d\d-\d\d)/,
+      /^\d backups? of main will be deleted earlier: backup \w+ \(.* UTC\) (immediately|on \d{4}-\d\d-\d\d)/,
     );
     assert.equal(
       goes.every(({ destructive, severity }) => destructive === true && severity === 'warning'),
@@ -230,7 +230,7 @@ describe('Upsun: the retention settings', function () {
     assert.ok(stays && !main.title.includes(stays.id));
     assert.match(
       main.detail ?? '',
-      /manual\) will be deleted immediately: limit of 1 .*\. Currently it is kept/,
+      /UTC\), which is manual, will be deleted immediately: limit of 1 .*\. Currently it is kept/,
     );
     assert.match(eu?.title ?? 'of main-eu', /of main-eu/);
     // A longer retention deletes nothing.

@@ -17,12 +17,12 @@ import {
   withoutClusterReads,
   type RestoreDialog,
 } from '../../../flows/restore/confirmAndRestore';
+import { applicableEntries } from '../../../core/model/sheet';
 import { lostNodeConflicts } from '../../../sheets/lostNodeConflicts';
 import { isAlreadyRestored, notWorkingLines } from '../../../sheets/restore';
-import { statusCountsText } from '../../../sheets/restoreChanges';
 import { hasNothingToDo } from '../../../sheets/unfinished';
 import { shellWord } from '../../../text/escape';
-import { truncatedListText } from '../../../text/figures';
+import { counted, listText, truncatedListText } from '../../../text/figures';
 import { UNFINISHED_RESTORE_CODE } from '../../../core/operations/replace/waysOut';
 import { afterRunningBackup } from '../../afterRunningBackup';
 import type { Cli } from '../../cli';
@@ -311,9 +311,7 @@ export function assertRestorePossible(plan: AnyRestorePlan): void {
       'Choose what to do with --conflict.',
     );
   }
-  const reason =
-    first?.title ??
-    `none of the chosen objects can be restored (${statusCountsText(plan.changes ?? [])})`;
+  const reason = first?.title ?? whyNothingIsWritten(plan);
   const seePlan = 'For the reason and your options for each object, see the plan.';
   const advice = conflicts.length > 0 ? `${replaceAdvice(plan)} ${seePlan}` : seePlan;
   const offer = first?.instead?.length
@@ -322,6 +320,21 @@ export function assertRestorePossible(plan: AnyRestorePlan): void {
   const next = first ? (offer ?? first.advice ?? first.detail) : (waysOutIn(plan.items) ?? advice);
   const rest = more.length === 0 ? '' : ` (and ${more.length} more)`;
   throw notPossibleError(plan, reason + rest, next);
+}
+
+function whyNothingIsWritten(plan: AnyRestorePlan): string {
+  const part = (action: 'leave' | 'conflict' | 'cannot', singular: string, plural = singular) => {
+    const { length } = chosenWith(plan, action);
+    return length > 0 && counted(length, singular, plural);
+  };
+  const reasons = applicableEntries([
+    part('leave', 'needs no change', 'need no change'),
+    part('conflict', 'would overwrite existing data'),
+    part('cannot', 'is blocked', 'are blocked'),
+  ]);
+  return reasons.length === 0
+    ? 'no object is chosen'
+    : `none of the chosen objects is restored, because ${listText(reasons)}`;
 }
 
 /** Returns a plan without what only its restore needs. */

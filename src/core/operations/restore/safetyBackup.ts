@@ -88,8 +88,9 @@ export async function backUpWithFallback(
   const encryption =
     configured.kind === 'openpgp' ? { ...configured, evenExpired: true } : configured;
   const progress: Progress = (update) => {
-    const phase =
-      update.unit === 'bytes' ? 'Making a safety backup' : `${update.phase}, for the safety backup`;
+    // With a percentage, the phase is a line of the platform's own log.
+    const hasFigure = update.unit === 'bytes' || update.unit === 'percent';
+    const phase = hasFigure ? 'Making a safety backup' : `Safety backup: ${update.phase}`;
     context.progress({ ...update, phase });
   };
   const backUpInMode = (mode: string | undefined) =>

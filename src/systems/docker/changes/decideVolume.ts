@@ -133,7 +133,7 @@ function decideDetachedVolume({ service, path }: MountedBy, isSkipped: boolean):
 /** Explains why a volume counts as different, if its differences do not show that. */
 const STATE_REASONS: Partial<Record<VolumeState, string>> = {
   unknown: 'Its content was not compared, because it is large or can’t be read.',
-  restored: 'Its content may have changed since an earlier restore.',
+  restored: 'It was restored from this backup before, but may have newer data by now.',
 };
 
 /** Decides on a volume that exists and differs from the backup. */

@@ -135,6 +135,8 @@ const UNREACHABLE_REASONS: Record<string, string> = {
   ENOTSOCK: 'this is not a socket',
 };
 const RESET_CODES = new Set(['ECONNRESET', 'EPIPE', 'ECONNABORTED']);
+/** OpenSSL's reasons for a response that is not TLS. */
+const NOT_TLS = /wrong version number|packet length too long/;
 /** Alerts with which a TLS server rejects the client certificate (RFC 8446, section 6.2). */
 const CLIENT_ALERT =
   /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|HANDSHAKE_FAILURE|ALERT_UNKNOWN_CA|ACCESS_DENIED|CERTIFICATE_UNKNOWN|CERTIFICATE_EXPIRED/;
@@ -226,7 +228,7 @@ function classifyError(
   const code = codeOf(error);
   const withCause = { cause: error };
   if (UNTRUSTED_CODES.has(code)) {
-    const message = `${where} has a certificate that is not signed by a trusted CA (${code}).`;
+    const message = `${where} has a certificate that is not signed by a trusted CA.`;
     return httpErrors.tlsUntrusted({ message, ...withCause });
   }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
@@ -234,7 +236,7 @@ function classifyError(
     return httpErrors.tlsName({ message, ...withCause });
   }
   if (EXPIRED_CODES.has(code)) {
-    const message = `The certificate of ${inSentence} has expired or is not valid yet (${code}).`;
+    const message = `The certificate of ${inSentence} has expired or is not valid yet.`;
     return httpErrors.tlsExpired({ message, ...withCause });
   }
   if (code.startsWith('ERR_SSL') || code === 'EPROTO' || code.startsWith('ERR_TLS')) {
@@ -246,13 +248,13 @@ function classifyError(
       return httpErrors.tlsClientCertificate({ message, ...withCause });
     }
     return httpErrors.tls({
-      message: `No TLS connection with ${inSentence}: ${code}.`,
+      message: `No TLS connection with ${inSentence}: ${tlsFailureText(code, messageOf(error))}.`,
       ...withCause,
     });
   }
   const unreachableReason = UNREACHABLE_REASONS[code];
   if (unreachableReason !== undefined) {
-    const reason = `${unreachableReason} (${code}).`;
+    const reason = `${unreachableReason}.`;
     return httpErrors.unreachable({
       message: `Could not connect to ${inSentence}: ${reason}`,
       brief: `Could not connect: ${reason}`,
@@ -264,21 +266,34 @@ function classifyError(
     return httpErrors.unreachable({ message, ...withCause });
   }
   if (context.received !== undefined) {
-    const message = `${where} ended its response early, after ${context.received} bytes (${code}).`;
+    const message = `${where} ended its response early, after ${context.received} bytes.`;
     return httpErrors.cut({ message, ...withCause });
   }
   if (RESET_CODES.has(code)) {
-    const message = `${where} closed the connection without a response (${code}).`;
+    const message = `${where} closed the connection without a response.`;
     return httpErrors.reset({ message, ...withCause });
   }
   if (code.startsWith('HPE_')) {
-    const message = `${where} responds with something that is not HTTP (${code}).`;
+    const message = `${where} responds with something that is not HTTP.`;
     return httpErrors.tls({ message, ...withCause });
   }
   return httpErrors.reset({
     message: `The connection with ${where} failed: ${messageOf(error)}.`,
     ...withCause,
   });
+}
+
+function tlsFailureText(code: string, message: string): string {
+  // Node reports some of OpenSSL's errors as EPROTO. Their reason is then only in the message.
+  const reason =
+    /:SSL routines:[^:]*:([^:]+)/.exec(message)?.[1] ??
+    code
+      .replace(/^ERR_(SSL|TLS)_/, '')
+      .toLowerCase()
+      .replaceAll('_', ' ');
+  return NOT_TLS.test(reason)
+    ? 'it does not use HTTPS on this port'
+    : `the handshake failed (${reason})`;
 }
 
 /** Creates the error for a response that does not start in time. */

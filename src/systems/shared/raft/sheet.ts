@@ -1,7 +1,7 @@
 import type { ReadBackup, SnapshotReport } from '../../../core/ports';
 import type { Fact, Notice, Row, Table } from '../../../core/model/sheet';
 import { FACT } from '../../../core/model/backupFacts';
-import { counted, countText } from '../../../text/figures';
+import { countText } from '../../../text/figures';
 import { damagedNotice, sizeTable, tableOf, verifiedNotice } from '../sheetParts';
 
 export function verdictNotice(
@@ -22,10 +22,10 @@ function countRecords({ stats = [] }: SnapshotReport): number {
 /** Describes how much of a damaged snapshot could be read. */
 function readablePartText(report: SnapshotReport): string {
   const records = countRecords(report);
-  const isNamed = report.identity.id !== undefined;
-  if (records === 0) return isNamed ? 'its identity, but no record.' : 'nothing.';
-  const read = `${counted(records, 'record')} of ${counted(report.stats?.length ?? 0, 'type')}`;
-  return `${read}${isNamed ? ', and the identity' : ', but not the identity'}. What is shown was read before the damage.`;
+  if (records === 0)
+    return report.identity.id === undefined ? 'nothing.' : 'the ID of the snapshot, but no data.';
+  const read = records === 1 ? 'entry' : `${countText(records)} entries`;
+  return `the first ${read} of the snapshot. What is shown was read before the damage.`;
 }
 
 export function identityFacts({ identity }: SnapshotReport): Fact[] {

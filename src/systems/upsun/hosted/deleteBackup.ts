@@ -68,7 +68,7 @@ export async function removeUpsunBackup(
   const api = await upsun.api();
   const { backup, environment } = await findUpsunBackup(upsun, ref, context);
   await runActivity(api, context, {
-    subject: `the deletion of ${backup.id}`,
+    subject: `the deletion of a backup of ${environment}`,
     method: 'DELETE',
     path: api.environment(environment) + encodePath('backups', backup.id),
     type: 'environment.backup.delete',

@@ -163,7 +163,11 @@ function limitsText(backups: readonly HostedBackup[], limits: Limits): string {
 const CHANGE_LIMIT_HINT = 'You can change the number in the retention settings.';
 
 /** Formats a backup's ID and creation time. */
-export function backupLabel({ id, created, origin }: HostedBackup): string {
+export function backupLabel({
+  id,
+  created,
+  origin,
+}: Pick<HostedBackup, 'id' | 'created' | 'origin'>): string {
   const name = `${origin === 'safety' ? 'safety backup' : 'backup'} ${id}`;
   return created === undefined ? name : `${name} (${utcMinuteText(created)})`;
 }

@@ -6,6 +6,7 @@ import { applicableLines, blocker, warning, info } from '../../../core/model/pla
 import { type EarlierDeletion, earlierDeletions } from '../../../core/retention/forecast';
 import { policyProblems } from '../../../core/config/retentionPolicy';
 import { counted, truncatedListText } from '../../../text/figures';
+import { backupLabel } from '../hosted/quota';
 import type { RetentionPolicy, RetainedBackup } from '../../../core/ports';
 import type { BackupMarks } from '../hosted/backupMarks';
 import { isProtected } from '../hosted/limits';
@@ -152,14 +153,14 @@ function unreadBackupsBlocker({ kind, marks }: ChangeFacts): PlanLine | undefine
 
 function deletionSummary(affected: readonly EarlierDeletion[], now: Date): string {
   const names = affected.map(
-    ({ backup, after }) => `${backup.id} ${dateOrImmediatelyText(after, now)}`,
+    ({ backup, after }) => `${backupLabel(backup)} ${dateOrImmediatelyText(after, now)}`,
   );
   return truncatedListText(names, MAX_NAMES);
 }
 
 function describeDeletion({ backup, before, after, why }: EarlierDeletion, now: Date): string {
   const date = (time: Date) => time.toISOString().slice(0, 10);
-  const made = `${backup.id} (${backup.created.slice(0, 10)}, ${backup.automated ? 'automatic' : 'manual'})`;
+  const made = `${backupLabel(backup)}, which is ${backup.automated ? 'automatic' : 'manual'},`;
   const deleted = dateOrImmediatelyText(after, now);
   const kept = before === undefined ? 'permanently' : `until ${date(before)}`;
   return `${made} will be deleted ${deleted}: ${why}. Currently it is kept ${kept}`;

@@ -180,8 +180,8 @@ describe('Browsing a backup @repeatable', function () {
         const rows = heading ? tree.getChildren(heading) : [];
         return rows[0] && tree.getTreeItem(rows[0]);
       };
-      await until('the counts', () => String(row()?.description).includes('3 changes'));
-      assert.match(row()?.accessibilityInformation?.label ?? '', /3 changes/);
+      await until('the counts', () => String(row()?.description).includes('3 objects changed'));
+      assert.match(row()?.accessibilityInformation?.label ?? '', /3 objects changed/);
     } finally {
       tree.dispose();
     }

@@ -368,7 +368,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const ui = await run(
         commands.backUpWithOptions,
         {
-          picks: ['Mode', 'Live', 'Environment', 'feature/x', 'Back Up Now'],
+          picks: ['Mode', '(live)', 'Environment', 'feature/x', 'Back Up Now'],
           decisions: ['Activate feature/x first', 'Back Up'],
         },
         { entry: entry() },

@@ -310,7 +310,7 @@ describe('Clusters in the editor @repeatable', function () {
 
   it('show the warnings about a new passphrase in the confirmation, or in one notification', async () => {
     const policy = { schedules: [{ interval: '1h', count: 3 }] };
-    const warnings = /may forget secrets.*If an agent backs up/s;
+    const warnings = /may forget secrets.*If the scheduled backups/s;
     await writeSampleBackup(backupFolder(), 'full', { created: new Date(), check: 'ok' });
     await configure(services, { clusters: { full: entry({ policy }), empty: entry({ policy }) } });
     const encrypt = async (name: string) => {
@@ -470,7 +470,7 @@ describe('Clusters in the editor @repeatable', function () {
     const encryption = { passphrase: { secret: 'prod.passphrase' } };
     await configure(services, { clusters: { prod: entry({ encryption }) } });
     const ui = scriptedUi({
-      picks: ['Label', 'Back Up Now', 'Mode', 'Stale', 'Label', 'Back Up Now'],
+      picks: ['Label', 'Back Up Now', 'Mode', '(stale)', 'Label', 'Back Up Now'],
       inputs: ['secret-one', 'correct horse battery', 'correct horse battery', 'secret-two'],
     });
     services.ui = ui;

@@ -112,7 +112,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
 
     it('is at risk when a pattern is removed, until the next backup', async () => {
       await choose('paths');
-      assert.match(await output('status', 'prod'), /since selected with "claims.excludePaths/);
+      assert.match(await output('status', 'prod'), /you have changed "claims.excludePaths/);
     });
 
     it("leaves a filer's snapshots alone, also if the backup is from another disk", async () => {

@@ -269,7 +269,7 @@ describe('An undo that deletes Kubernetes objects', () => {
       clock: { now: () => new Date(Date.now() + aheadMs) },
       progress({ phase }) {
         if (phase.startsWith('Waiting for the cluster')) aheadMs += 100_000;
-        if (phase.endsWith('safety backup'))
+        if (/safety backup/i.test(phase))
           relay.before = (_url, { req }) => req.method === 'DELETE' && change();
       },
     });

@@ -272,7 +272,7 @@ describe('backups on a platform', () => {
       assert.equal(result.hosted?.stateText, 'RESTORED');
       assert.ok(
         context.updates.some(
-          ({ phase, done }) => phase === 'Making it, for the safety backup' && done === 50,
+          ({ phase, done }) => phase === 'Making a safety backup' && done === 50,
         ),
       );
       assert.deepEqual(await deps.backupFolder.list('prod'), []);

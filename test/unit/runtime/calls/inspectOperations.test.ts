@@ -89,7 +89,7 @@ describe('The sheet of a backup', () => {
       assert.deepEqual(verdict(cut), ['bad', 'Damaged']);
       assert.match(
         JSON.stringify(cut.sheet.verdict.facts),
-        /records of \d+ types, and the identity/,
+        /the first [\d,]+ entries of the snapshot/,
       );
       assert.match(cut.notRestorable ?? '', /intact/);
       assert.ok(table(cut, 'types').rows.length > 0);

@@ -18,10 +18,10 @@ function rowText(fields: Partial<Manifest>, context: Parameters<typeof backupTre
 
 describe('The row of a backup', () => {
   it('has its time or label, then what changed', () => {
-    assert.equal(rowText({}, { changes }), `${time} | 4 changes`);
+    assert.equal(rowText({}, { changes }), `${time} | 4 objects changed`);
     assert.equal(
       rowText({ label: 'friday', pin: true }, { changes, isNewestRestorable: true }),
-      `friday | pinned | newest good | ${time} | 4 changes`,
+      `friday | pinned | newest good | ${time} | 4 objects changed`,
     );
   });
 

@@ -20,6 +20,12 @@ describe('the dialog before a restore', () => {
     assert.equal(more, undefined);
   });
 
+  it('says that the safety backup is encrypted, although the cluster’s backups are not', () => {
+    const items = [{ severity: 'info', code: 'core.safetyEncrypted', title: '' } as const];
+    const { detail = '' } = restoreDialog(itemisedPlan([replaced('kv/a')], { items }), 'nightly');
+    assert.match(detail, /A safety backup is made first, and encrypted with the same passphrase/);
+  });
+
   it('names what is deleted, and how it comes back', () => {
     const changes = [
       replaced('service/web'),
@@ -29,7 +35,7 @@ describe('the dialog before a restore', () => {
       restoreDialog(itemisedPlan(changes, { safetyBackup }), 'nightly').detail?.split('\n');
     assert.deepEqual(lines(true), [
       'From nightly: change 1 object, delete 1 object.',
-      'Existing data is lost from service/web.',
+      'The present settings of service/web are lost.',
       'Deletes service/new, which is not in the backup.',
       'A safety backup is made first. "Revert Restore…" brings back what is deleted.',
     ]);

@@ -67,7 +67,11 @@ describe('the HTTP client behind a proxy', function () {
   });
 
   it('opens a tunnel to an https:// server, and names the proxy if TLS fails in it', async () => {
-    await assertNamesProxy(clientFor('https'), 'http.tls', /No TLS connection/);
+    await assertNamesProxy(
+      clientFor('https'),
+      'http.tls',
+      /No TLS connection .*: it does not use HTTPS on this port/,
+    );
     assert.deepEqual(proxy.requests, [`CONNECT ${host}`]);
     assert.deepEqual(proxy.logins, ['ann:top@secret']);
   });
@@ -75,7 +79,7 @@ describe('the HTTP client behind a proxy', function () {
   for (const scheme of ['http', 'https']) {
     it(`reports a proxy for ${scheme}:// that is not running`, async () => {
       await proxy.close();
-      await assertNamesProxy(clientFor(scheme), 'http.unreachable', /ECONNREFUSED/);
+      await assertNamesProxy(clientFor(scheme), 'http.unreachable', /nothing is listening/);
     });
 
     it(`reports a proxy for ${scheme}:// that requires a login, or another one`, async () => {
