@@ -8,6 +8,17 @@ import { temporaryFolder } from '../../programs/folders';
 import { ensureGpg } from '../../programs/tools/gpg';
 import { type BenchRow, type Measured, measureCommand, sideBySide } from '../measure';
 
+const SMALL_ROWS = [
+  'Back up 200 Consul keys',
+  'Restore 200 Consul keys',
+  'Restore one of 200 Consul keys',
+] as const;
+const LARGE_ROWS = [
+  'Back up 100,000 Consul keys',
+  'Restore 100,000 Consul keys',
+  'Restore one of 100,000 Consul keys',
+] as const;
+
 const KEYS_PER_TRANSACTION = 64;
 const keyName = (key: number) => `app/team${key % 17}/key${key}`;
 
@@ -111,7 +122,11 @@ function besideTheirs(
 }
 
 /** @returns also a backup of the keys as they are afterwards */
-async function backupAndRestoreRows(site: ConsulSite, keys: string, turns: number) {
+async function backupAndRestoreRows(
+  site: ConsulSite,
+  names: readonly [string, string, string],
+  turns: number,
+) {
   let id = '';
   const backups = await sideBySide<Measured>(
     () => site.theirs(THEIR_BACKUP),
@@ -135,9 +150,9 @@ async function backupAndRestoreRows(site: ConsulSite, keys: string, turns: numbe
     turns,
   );
   const rows = [
-    besideTheirs(`Back up ${keys} Consul keys`, backups, { moreMs: 300 }),
-    besideTheirs(`Restore ${keys} Consul keys`, restores, { moreMs: 1000 }),
-    besideTheirs(`Restore one of ${keys} Consul keys`, oneKey, { share: 0.5, moreMs: 500 }),
+    besideTheirs(names[0], backups, { moreMs: 300 }),
+    besideTheirs(names[1], restores, { moreMs: 1000 }),
+    besideTheirs(names[2], oneKey, { share: 0.5, moreMs: 500 }),
   ];
   return { rows, id };
 }
@@ -160,7 +175,7 @@ async function planRows(site: ConsulSite): Promise<BenchRow[]> {
 }
 
 async function largeRows(site: ConsulSite): Promise<BenchRow[]> {
-  const { rows, id } = await backupAndRestoreRows(site, '100,000', 2);
+  const { rows, id } = await backupAndRestoreRows(site, LARGE_ROWS, 2);
   await site.fill(100_000);
   const { rss } = await site.ours('undo', id, (await site.backUp()).id, '--dry-run');
   const what = 'Plan an undo of 100,000 Consul keys: memory';
@@ -168,7 +183,8 @@ async function largeRows(site: ConsulSite): Promise<BenchRow[]> {
 }
 
 export const parts = {
-  small: () => withKeys(200, async (site) => (await backupAndRestoreRows(site, '200', 3)).rows),
+  small: () =>
+    withKeys(200, async (site) => (await backupAndRestoreRows(site, SMALL_ROWS, 3)).rows),
   plan: () => withKeys(10_000, planRows),
   large: () => withKeys(100_000, largeRows),
 };

@@ -62,7 +62,7 @@ describe('What the list of missing objects leaves out', () => {
     const texts = textsOf({
       differences: [
         { change: 'removed', path: 'kv/gone', kind: 'key' },
-        { change: 'removed', path: 'acl/token/ops', kind: 'token' },
+        { change: 'removed', path: 'acl/method/login', kind: 'method' },
         { change: 'removed', path: 'session/1', kind: 'session' },
       ],
       databases: [server({ id: 'dump/app/sqlite', state: 'changed', tables })],

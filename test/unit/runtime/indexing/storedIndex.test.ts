@@ -26,7 +26,7 @@ describe('an index file of version 2, as it was released', () => {
       const { table } = await openClusterIndex(location, coreContext());
       assert.equal(table.backups.length, index.backups.length);
       // Released versions ignore a file of any other version.
-      assert.match(await readFile(join(folder.path, cluster, '.notes'), 'utf8'), /^\{"version":5,/);
+      assert.match(await readFile(join(folder.path, cluster, '.notes'), 'utf8'), /^\{"version":6,/);
     });
   }
 });

@@ -84,7 +84,9 @@ describe('reverting a restore', () => {
   });
 
   it('includes the objects that a failed restore has reached', () => {
-    const plan = itemisedPlan([change('kv/a'), updated('kv/b'), updated('kv/c')]);
+    const plan = itemisedPlan([change('kv/a'), updated('kv/b'), updated('kv/c')], {
+      safetyScope: { objects: ['kv/a', 'kv/b', 'kv/c'] },
+    });
     const changes = [
       { id: 'kv/a', result: 'done' } as const,
       { id: 'kv/b', result: 'failed' } as const,
@@ -92,9 +94,9 @@ describe('reverting a restore', () => {
     ];
     const end = { safetyBackup, changes, category: 'failed' } as const;
     assert.deepEqual(revertOf(plan, end, consulCapabilities), {
-      by: 'undo',
+      by: 'restore',
       safetyBackup,
-      paths: ['kv/a', 'kv/b'],
+      choices: { conflict: 'replace', only: ['a', 'b'].map((name) => ({ kind: 'kv', name })) },
       stays: [],
     });
   });

@@ -278,7 +278,13 @@ function jsonOf(path: string, { value, index, id, meta }: Stored): object {
   const [folder, first, second] = path.split('/');
   const rule = { Action: 'allow', Description: String(value) };
   if (folder === 'intention')
-    return { ID: id, SourceName: first, DestinationName: second, ...rule, UpdatedAt: index };
+    return {
+      ID: id,
+      SourceName: first,
+      DestinationName: second,
+      ...rule,
+      UpdatedAt: new Date(index * 1000).toISOString(),
+    };
   if (first !== 'service-intentions')
     return { Kind: first, Name: second, ExternalSNI: String(value) };
   const legacy = id && { LegacyID: id, LegacyMeta: meta, LegacyUpdateTime: index };

@@ -69,7 +69,7 @@ describe('an undo', () => {
     assert.deepEqual([possible, safetyBackup], [true, false]);
   });
 
-  it('names objects of unsupported kinds, and those that a partial backup does not cover', async () => {
+  it('names objects of unsupported kinds, and counts those that a partial backup does not cover', async () => {
     const cluster = new MockConsul();
     const from = await cluster.backUp([{ prefix: 'kv/e', depth: 0, isCovered: false }]);
     for (const path of ['kv/a', 'kv/e', 'node/one']) await cluster.write(path, 1);
@@ -79,10 +79,14 @@ describe('an undo', () => {
       plan.changes.map(({ path, action, code }) => [path, action, code]),
       [
         ['kv/a', 'delete', undefined],
-        ['kv/e', 'cannot', 'notCovered'],
         ['node/one', 'cannot', 'otherKind'],
       ],
     );
+    assert.match(JSON.stringify(plan.items), /Not compared: 1 object/);
+    const [named] = (await cluster.plan(backups, { only: ['kv/e'] })).changes.filter(
+      ({ chosen }) => chosen,
+    );
+    assert.deepEqual([named?.action, named?.code], ['cannot', 'notCovered']);
     await cluster.undo(backups, plan);
     const state = await cluster.read();
     assert.deepEqual([state['kv/a'], state['kv/e']], [0, 1]);
