@@ -42,7 +42,8 @@ describe('Keys of a Consul backup', function () {
       (count, at) => (count - (few[at] ?? 0)) / 18,
     );
     assert.equal(plan, 0);
-    assert.ok(restore <= 3 && goingBack <= 6, `${restore} and ${goingBack} for each 64 keys`);
+    // Going back selects keys by their names, so it can't read their folder at once.
+    assert.ok(restore <= 3 && goingBack <= 7, `${restore} and ${goingBack} for each 64 keys`);
   });
 
   it('come back while Consul limits the rate of requests', async () => {

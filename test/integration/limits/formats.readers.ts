@@ -7,6 +7,8 @@ import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { Tag, writePacket } from '../../../src/openpgp/packets';
 import { writePassphrasePacket } from '../../../src/openpgp/passphrasePacket';
 import { RaftChecker } from '../../../src/systems/consul/snapshot/checker';
+import { BackupChecker } from '../../../src/systems/consul/contents/anyBackup';
+import { SAVED_OBJECTS_MARK } from '../../../src/systems/consul/snapshot/savedObjectsMark';
 import * as allFormats from '../../../src/systems/formats';
 import { MarathonChecker } from '../../../src/systems/dcos/marathon/checker';
 import { exportText } from '../../../src/systems/dcos/marathon/tree';
@@ -133,6 +135,16 @@ async function encrypted(kilobytes: number): Promise<Buffer> {
   return Buffer.concat((await stream.toArray()) as Buffer[]);
 }
 
+const jsonLine = (value: object) => `${JSON.stringify(value)}\n`;
+
+function savedObjects(lines: readonly object[]): Buffer {
+  const head = { format: SAVED_OBJECTS_MARK, version: 1, created: '2027-01-08T00:00:00Z' };
+  return Buffer.concat([
+    gzipSync(jsonLine(head), { level: 0 }),
+    gzipSync(lines.map(jsonLine).join('')),
+  ]);
+}
+
 const formats: Format[] = [
   {
     name: 'Consul snapshot',
@@ -257,6 +269,21 @@ const formats: Format[] = [
       yield await tarHeader('upsun-export.json', 2 ** 32);
     },
     read: checkedBy(() => new ExportChecker()),
+  },
+  {
+    name: 'safety backup of Consul’s objects',
+    usual: [10_000, 'keys'],
+    expected: {
+      truncated: /^snapshot.truncated/,
+      endless: /^snapshot.tooLarge/,
+      duplicated: /^snapshot.badRecord/,
+      oversized: /^snapshot.tooLarge/,
+    },
+    valid: (count) =>
+      savedObjects([...times(count, (at) => ({ path: `kv/${at}` })), { objects: count }]),
+    endless: () => forever(savedObjects([]), gzipSync(jsonLine({ path: `kv/${'x'.repeat(1e5)}` }))),
+    oversized: () => forever(savedObjects([]), gzipSync(Buffer.alloc(1e6, 'x'))),
+    read: checkedBy(() => new BackupChecker()),
   },
   {
     name: 'safety backup of tables',

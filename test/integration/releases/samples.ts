@@ -4,7 +4,7 @@
  */
 
 /** Raise it with each release that has a new format version. */
-export const NEWEST_RELEASED_VERSION = 13;
+export const NEWEST_RELEASED_VERSION = 14;
 
 export const SAMPLE_SECRETS = {
   COMPAT_PASS: 'a passphrase of 2026',
@@ -205,5 +205,17 @@ export const SAMPLES: readonly Sample[] = [
     name: '1.0.0-formats-12-and-13',
     activities: 0,
     clusters: { shop: withoutLogs(12), large: withoutLogs(13) },
+  },
+  {
+    name: '1.0.0-format-14',
+    activities: 0,
+    clusters: {
+      prod: {
+        backups: 1,
+        version: 14,
+        objects: 2,
+        values: { 'kv/app/a': /^newer$/, 'config/service-defaults/web': /"grpc"/ },
+      },
+    },
   },
 ];

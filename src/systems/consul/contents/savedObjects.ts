@@ -11,8 +11,8 @@ import { exportKey, keyObjectOf, recordObjectOf } from './objects';
 import { liveKeySchema } from '../api/liveKey';
 import { SAVED_OBJECTS_KIND, SAVED_OBJECTS_MARK } from '../snapshot/savedObjectsMark';
 
-/** As for a record of a snapshot, with room for base64. */
-const MAX_LINE_BYTES = 96 << 20;
+/** For a line, which has a record in base64, and for the paths of all missing objects. */
+const MAX_KEPT_BYTES = 96 << 20;
 const LINE_FEED = 0x0a;
 
 const headSchema = z.object({
@@ -55,6 +55,7 @@ export class SavedObjectsChecker implements Required<SnapshotChecker> {
   readonly #folders = new Set<string>();
   readonly #missing: string[] = [];
   #lineBytes = 0;
+  #missingBytes = 0;
   #totalSize = 0;
   #objects = 0;
   #created: string | undefined;
@@ -108,7 +109,10 @@ export class SavedObjectsChecker implements Required<SnapshotChecker> {
     }
     this.#lineParts.push(chunk.subarray(start));
     this.#lineBytes += chunk.length - start;
-    if (this.#lineBytes > MAX_LINE_BYTES) throw this.#badLine();
+    if (Math.max(this.#lineBytes, this.#missingBytes) <= MAX_KEPT_BYTES) return;
+    throw snapshotErrors.tooLarge({
+      message: 'A line of the safety backup, or its list of created objects, has more than 96 MiB.',
+    });
   }
 
   #readLine(text: string): void {
@@ -130,7 +134,10 @@ export class SavedObjectsChecker implements Required<SnapshotChecker> {
     if (key !== undefined) this.#visit?.(() => keyObjectOf(path, recordFieldsOf(key)));
     else if (record !== undefined)
       this.#visit?.(() => recordObjectOf(path, record as RecordFields));
-    else this.#missing.push(path);
+    else {
+      this.#missing.push(path);
+      this.#missingBytes += text.length;
+    }
   }
 
   #badLine(): Error {
