@@ -78,7 +78,7 @@ describe('The packaged extension', () => {
       engines: { vscode: '^1.134.0' },
     };
     await writeFile(join(cwd, 'package.json'), JSON.stringify(manifest));
-    for (const file of ['LICENSE', 'media/extensionPage.md'])
+    for (const file of ['LICENSE', 'CHANGELOG.md', 'media/extensionPage.md'])
       await writeFile(join(cwd, file), 'A text');
     await writeFile(join(cwd, 'media/large.png'), randomBytes(5_000_000));
     const script = join(repositoryRoot, 'scripts/package.mjs');
@@ -109,6 +109,12 @@ describe('The packaged extension', () => {
   // The extension page removes relative links, and shows neither packaged nor embedded pictures.
   it('has a README without pictures and links', async () => {
     assert.doesNotMatch(await read('readme.md'), /\]\(|<img|https?:/);
+  });
+
+  it('has a changelog that links only to the web', async () => {
+    const changelog = await read('changelog.md');
+    assert.match(changelog, /Semantic Versioning/);
+    assert.doesNotMatch(changelog, /\]\((?!https:)/);
   });
 
   it('contains each page that a message names', async () => {

@@ -38,9 +38,10 @@ interface Editor {
 
 /** Installs the built extension by copying it, which is much faster than packaging it. */
 async function copyExtension(folder: string): Promise<void> {
-  for (const name of ['package.json', 'package.nls.json', 'README.md', 'dist', 'media']) {
+  for (const name of ['package.json', 'package.nls.json', 'dist', 'media']) {
     await cp(join(repositoryRoot, name), join(folder, name), { recursive: true });
   }
+  await cp(join(repositoryRoot, 'media', 'extensionPage.md'), join(folder, 'README.md'));
 }
 
 async function openDesktop(
