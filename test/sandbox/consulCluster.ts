@@ -46,7 +46,7 @@ function firstSteps(name: string): Hint[] {
   return [
     { text: `Back up: right-click "${name}" in the tree, and select "Back Up Now".` },
     {
-      text: 'Open the backup: click its row, to see its metadata, its keys and how long it is kept.',
+      text: `Open the backup: expand "${name}", and click the first backup, to see its metadata, its keys and how long it is kept.`,
     },
     {
       text: `Get a deleted key back: someone deleted provider-url. Show its history, select "${name}", and click "Restore Deleted Object…".`,

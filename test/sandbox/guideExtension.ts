@@ -1,9 +1,5 @@
 // The code of the extension that guide.ts writes. It is copied alone, so it can't import other files.
-import { setTimeout } from 'node:timers/promises';
 import { commands, window } from 'vscode';
-
-/** Another extension can't observe when the tree has drawn its rows. */
-const DRAWING_MS = 1000;
 
 export function activate(): void {
   // Only an empty tree shows its welcome text.
@@ -15,6 +11,7 @@ export function activate(): void {
   void arrangeWindow();
 }
 
+/** Expands no row: `list.expand` logs a TreeError if the tree is being redrawn, which another extension can't observe. */
 async function arrangeWindow(): Promise<void> {
   const run = commands.executeCommand;
   // The sample clusters are added already.
@@ -22,18 +19,4 @@ async function arrangeWindow(): Promise<void> {
   await run('sandboxGuide.focus');
   await run('clusterBackup.clusters.focus');
   await run('clusterBackup.overview.show');
-  await run('clusterBackup.cluster.refresh');
-  await setTimeout(DRAWING_MS);
-  await run('clusterBackup.clusters.focus');
-  // The commands can get lost while the window is starting, so the first sample gets them again.
-  for (const focusRow of [
-    'list.focusFirst',
-    'list.focusLast',
-    'list.focusFirst',
-    'list.focusFirst',
-  ]) {
-    await run(focusRow);
-    await run('list.expand');
-    await setTimeout(DRAWING_MS);
-  }
 }
