@@ -10,18 +10,31 @@ type Row = BackupNode | SheetNode;
 const NEWEST_COUNT = 10;
 /** How many older backups are shown at once. */
 const PAGE_SIZE = 200;
+const MORE_SAFETY = 'More safety backups';
 
-/** Returns the newest backups, followed by one row that contains the older ones. */
+/** Returns the newest backups, followed by rows that contain further safety backups and the older backups. */
 export function newestAndOlder(
   parent: string,
   entry: BackupNode['entry'],
   backups: readonly Backup[],
 ): Row[] {
   const all = backups.map((backup): BackupNode => ({ kind: 'backup', entry, backup }));
-  const older = all.slice(NEWEST_COUNT);
-  if (older.length === 0) return all;
-  const row = pageNode(`older:${parent}`, 'Older', older, () => paginate(parent, older));
-  return [...all.slice(0, NEWEST_COUNT), row];
+  // Each restore makes a safety backup, so these don't count: a few restores would hide all other backups.
+  const last = all.filter(({ backup }) => !backup.safety)[NEWEST_COUNT - 1];
+  const end = last === undefined ? all.length : all.indexOf(last) + 1;
+  const [newest, older] = [all.slice(0, end), all.slice(end)];
+  const safety = newest.filter(({ backup }) => backup.safety);
+  // The newest one reverts the last restore. A row that contains only one backup would save no room.
+  const folded = new Set(safety.length > 2 ? safety.slice(1) : []);
+  const folder = (id: string, title: string, rows: Row[], spoken?: string) =>
+    rows.length === 0
+      ? []
+      : [pageNode(`older:${id}`, title, rows, () => paginate(id, rows), spoken)];
+  return [
+    ...newest.filter((row) => !folded.has(row)),
+    ...folder(`safety:${parent}`, MORE_SAFETY, [...folded], MORE_SAFETY),
+    ...folder(parent, 'Older', older),
+  ];
 }
 
 /** `1 damaged`, `2 failed`: what a collapsed row must not hide. */
@@ -48,7 +61,13 @@ function paginate(parent: string, older: readonly Row[]): Row[] {
   return rows;
 }
 
-function pageNode(id: string, title: string, rows: readonly Row[], children: () => Row[]) {
+function pageNode(
+  id: string,
+  title: string,
+  rows: readonly Row[],
+  children: () => Row[],
+  screenReaderTitle = `${title} backups`,
+) {
   const words = () => [
     String(rows.length),
     ...problemCounts(rows.flatMap(({ backup }) => backup ?? [])),
@@ -60,7 +79,7 @@ function pageNode(id: string, title: string, rows: readonly Row[], children: () 
     sheet: () => ({
       title,
       icon: 'history',
-      screenReaderTitle: `${title} backups`,
+      screenReaderTitle,
       words: words(),
     }),
     children,

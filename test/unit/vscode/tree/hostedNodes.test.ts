@@ -120,6 +120,20 @@ describe('Backups on a platform', () => {
     assert.deepEqual(rows.slice(10).map(textsOf), [['Older', '2', '1 failed']]);
   });
 
+  it('keep ten in sight after many restores, with the newest safety backup', () => {
+    const safety = sampleBackup({ created: '2026-05-03T11:00:00Z', origin: { kind: 'safety' } });
+    const listing = { asking: false, backups: Array<HostedBackup>(11).fill(ready) };
+    const rows = children(listing, sampleEntry('ucp', {}, Array(12).fill(safety)));
+    assert.deepEqual(
+      rows.slice(0, 11).map(({ backup }) => backup?.safety === true),
+      [true, ...Array<boolean>(10).fill(false)],
+    );
+    assert.deepEqual(rows.slice(11).map(textsOf), [
+      ['More safety backups', '11'],
+      ['Older', '1'],
+    ]);
+  });
+
   it('are grouped with the main group first, and name a group that has no backup', () => {
     const groups = ['a', 'main'].map((id) => ({ id, description: '' }));
     const backups = [{ ...ready, group: 'main', restore: true as const }];
