@@ -55,16 +55,13 @@ describe('A person who has lost a table @repeatable', function () {
       everyMs: 250,
     });
 
-  it('sees in the overview and the verdict that the database has been started', async () => {
+  it('sees on the cluster’s page that the database has been started', async () => {
     const started = () =>
       page()
         .getByText(/shop-db-1: started from a backup made .* 1,002 rows/)
         .first();
     await workbench.runCommand('Cluster Backup: Show Status Overview');
-    await started().waitFor();
-    await workbench.screenshotsInThemes('database-overview');
-    await workbench.runCommand('View: Close All Editors');
-    await workbench.runCommand('Cluster Backup: Show Cluster Page');
+    await page().getByRole('button', { name: 'Details' }).click();
     await started().waitFor();
   });
 

@@ -94,8 +94,8 @@ describe('A new user with a Consul cluster @repeatable', function () {
     }
     await finishedStep('backUp').waitFor();
     const time = /^\d+ \w+ \d\d:/;
-    const newer = /newest good/;
-    const older = /^\d+ \w+ \d\d:(?!.*newest good)/;
+    const newer = /default for restores/;
+    const older = /^\d+ \w+ \d\d:(?!.*default for restores)/;
     await (await workbench.row(VIEW, newer)).click();
     // The page that opens takes the focus.
     await workbench.customEditorFrame().getByRole('heading', { name: 'Verified' }).waitFor();

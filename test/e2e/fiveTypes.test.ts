@@ -17,14 +17,14 @@ for (const [type, start] of Object.entries(JOURNEY_CLUSTERS)) {
     const preselected = () => workbench.page.locator('.quick-input-list .monaco-list-row.focused');
 
     async function openNewestGood(): Promise<void> {
-      await workbench.openRow(VIEW, /newest good/);
+      await workbench.openRow(VIEW, /default for restores/);
       await retention().waitFor();
     }
 
     async function planDefaultRestore(): Promise<void> {
       await workbench.closeEditors();
       await workbench.runCommand(RESTORE);
-      await preselected().filter({ hasText: 'newest good' }).waitFor();
+      await preselected().filter({ hasText: 'default for restores' }).waitFor();
       assert.doesNotMatch(await preselected().innerText(), /Safety/);
       await workbench.screenshotsInThemes(`${type}-picker`.replace('/', ''));
       await workbench.pressInPick('\n');

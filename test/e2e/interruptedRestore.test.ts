@@ -93,7 +93,7 @@ describe('A person whose restore is interrupted', function () {
   it('reloads the window during a restore, and sees both ways out', async () => {
     await put('app/mode', 'bad');
     await workbench.runCommand('Cluster Backup: Restore a Backup (Rollback)…');
-    await workbench.pick('newest good');
+    await workbench.pick('default for restores');
     await Promise.all([stall('lost'), confirmRestore()]);
     await heading('Being restored');
     await workbench.reload();

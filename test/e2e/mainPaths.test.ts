@@ -10,8 +10,8 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 const VIEW = 'Clusters';
 const KEYS = 40;
 const KEY = 'app/config/item-0';
-/** The tree is redrawn after the notification. Until then, the first backup is the newest good one. */
-const SECOND_BACKUP = /^(?!before-upgrade).*newest good/;
+/** The tree is redrawn after the notification. Until then, the first backup is the default for restores. */
+const SECOND_BACKUP = /^(?!before-upgrade).*default for restores/;
 
 /** The three ways in which the editor is used, and each of its pages. Variants belong to the other journeys. */
 describe('A person with the packaged extension @repeatable', function () {

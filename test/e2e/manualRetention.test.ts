@@ -44,7 +44,7 @@ describe('A person who backs up only by hand @repeatable', function () {
   it('keeps backups for a week without a schedule, and sees the date on the open page of a backup', async () => {
     for (let count = 0; count < 4; count++) await backUp();
     await workbench.hideNotifications();
-    await workbench.openRow(VIEW, /newest good/);
+    await workbench.openRow(VIEW, /default for restores/);
     await workbench.page.locator('.part.editor .tab').dblclick();
     await page().getByText('Until you delete it').waitFor();
     await page().getByRole('button', { name: 'Edit Retention…' }).click();

@@ -102,7 +102,7 @@ describe('A user on a new machine @repeatable', function () {
     await workbench.runCommand('Cluster Backup: Back Up Now (Create Backup)');
     await workbench.notification('Backed up prod');
     await workbench.hideNotifications();
-    await workbench.row(VIEW, /newest good/);
+    await workbench.row(VIEW, /default for restores/);
     await writeFile(file(), (await readFile(file(), 'utf8')).replace('"prod"', '"live"'));
     await workbench.notification('The backups of "prod" were moved');
     await workbench.row(VIEW, { spoken: /^Cluster live, (?!No backup)/ });

@@ -48,10 +48,12 @@ describe('A person who opens the overview @repeatable', function () {
     await page().getByRole('heading', { name: '1 of 2 clusters can be restored' }).waitFor();
     assert.match(
       await lane('prod').innerText(),
-      /Restorable.*Next backup due \d.*1 copy.*Not encrypted.*Not rehearsed.*7 backups/s,
+      /Restorable.*7 backups.*Next backup due \d.*Copied to the same disk$/s,
     );
     await track()
-      .getByRole('option', { name: /restorable · 2 added/ })
+      .getByRole('option', {
+        name: /restorable backup · Since the previous backup: 2 objects added/,
+      })
       .waitFor();
     await workbench.screenshotsInThemes('overview');
     await lane('lab').getByRole('button', { name: 'Back Up' }).click();
@@ -59,11 +61,11 @@ describe('A person who opens the overview @repeatable', function () {
     await page().getByRole('heading', { name: '2 of 2 clusters can be restored' }).waitFor();
   });
 
-  it('starts a restore from a row, which has two verbs and one next step', async () => {
+  it('starts a restore from a row, which also leads to the cluster’s page', async () => {
     assert.deepEqual(await lane('lab').getByRole('button').allInnerTexts(), [
-      'Schedule Backups…',
       'Back Up',
       'Restore…',
+      'Details',
     ]);
     await lane('lab').getByRole('button', { name: 'Restore…' }).click();
     await workbench.quickPickItem('Choose File…').waitFor();
@@ -94,7 +96,7 @@ describe('A person who opens the overview @repeatable', function () {
     await rm(join(folder.path, 'backups', 'prod', backups.at(-1)?.file ?? ''));
     await lane('prod').getByText('At risk · backup file missing').waitFor();
     await track()
-      .getByRole('option', { name: /file missing, intact copy/ })
+      .getByRole('option', { name: /file missing, but its copy is intact/ })
       .waitFor();
     await lane('prod').getByRole('button', { name: 'Refill from Copies…' }).waitFor();
     await workbench.contextMenu('Clusters', /^prod/, 'Show Cluster Page', activeTab('Cluster'));
@@ -107,13 +109,13 @@ describe('A person who opens the overview @repeatable', function () {
       .waitFor();
   });
 
-  it('sees that a copy was deleted, makes it again, and finds what is left to set up', async () => {
+  it('sees that a copy was deleted, and makes it again', async () => {
     await workbench.runCommand('View: Close Editor');
-    await lane('lab').getByRole('button', { name: 'Schedule Backups…' }).waitFor();
+    await lane('lab').getByRole('button', { name: 'Details' }).waitFor();
     await rm(join(folder.path, 'prod', backups.at(-1)?.file ?? ''));
     await workbench.runCommand('Cluster Backup: Refresh');
     await lane('prod').getByText('At risk · copy missing').waitFor();
-    await lane('prod').getByText('0 of 1 copy').waitFor();
+    await lane('prod').getByText('Copied to 0 of 1 location').waitFor();
     await workbench.hideNotifications();
     await workbench.screenshotsInThemes('copy-gone');
     await lane('prod').getByRole('button', { name: 'Copy (prod)' }).click();

@@ -156,7 +156,7 @@ describe('A person with a policy @repeatable', function () {
 
   it('pins a backup, and prunes with a plan that shows its reasons', async () => {
     const newest = (await backups()).at(-1);
-    const older = /^\d+ \w+ \d\d:(?!.*newest good)/;
+    const older = /^\d+ \w+ \d\d:(?!.*default for restores)/;
     const isPinned = workbench.notificationToast(/Pinned .*no policy will delete it/);
     await workbench.contextMenu(VIEW, older, 'Manage > Pin Backup', isPinned);
     await workbench.row(VIEW, /pinned/);

@@ -94,7 +94,7 @@ describe('A person with a laptop, and a server that has only Docker @repeatable'
 
   it('restores a lost file', async () => {
     await server.runAsRoot(`rm ${PAGE}`);
-    await (await workbench.row(VIEW, /newest good/)).click();
+    await (await workbench.row(VIEW, /default for restores/)).click();
     await page().getByRole('button', { name: 'Browse Backup' }).click();
     await workbench.page.keyboard.type('index.html');
     await page()

@@ -56,7 +56,7 @@ describe('A person with a project on Upsun @repeatable', function () {
     await workbench.row(VIEW, { spoken: /^Backups of shop, 7, .*Git does not change/ });
     await workbench.row(VIEW, /^main4 · 2 hours ago$/);
     await workbench.row(VIEW, /^feature\/old-idea1/);
-    await workbench.row(VIEW, /newest good · .*expires in /);
+    await workbench.row(VIEW, /default for restores · .*expires in /);
     await workbench.row(VIEW, /^Not restorable: \d+ \w+ /);
     await workbench.assertFirstWordsVisible(VIEW);
     assert.ok(!(await workbench.contextMenuEntries(VIEW, /^Not restorable/)).includes('Restore…'));
@@ -89,7 +89,7 @@ describe('A person with a project on Upsun @repeatable', function () {
 
   it('restores a backup to another environment, without code, after a safety backup', async () => {
     const page = workbench.customEditorFrame();
-    await (await workbench.row(VIEW, /newest good/)).click();
+    await (await workbench.row(VIEW, /default for restores/)).click();
     await page.getByRole('heading', { name: 'Metadata' }).waitFor();
     await page.getByRole('button', { name: 'Restore…' }).click();
     await page.getByRole('heading', PLAN).waitFor();

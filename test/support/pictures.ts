@@ -1,10 +1,18 @@
 import { open, readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { HostedBackup } from '../../src/core/model/model';
 import { startConsul } from '../programs/consul/server';
 import { startEngine } from '../programs/docker/engine';
 import { repositoryRoot, temporaryFolder } from '../programs/folders';
 import { noLog } from '../programs/log';
-import { DEFAULT_SAMPLES, startClusters, startersOf } from '../sandbox/clusters';
+import {
+  DEFAULT_SAMPLES,
+  runCli,
+  type Sandbox,
+  startClusters,
+  startSampleAgent,
+  startersOf,
+} from '../sandbox/clusters';
 import { seed } from '../sandbox/seed';
 import { startDcosMockCluster, startUpsunMockCluster } from '../sandbox/mockClusters';
 import { installUcp } from '../mocks/ucp/image';
@@ -22,18 +30,19 @@ const CONFIG = 'cluster-backup.jsonc';
 /** @param height cuts off the bottom of the window */
 type TakeScreenshot = (window: Workbench, name: string, height?: number) => Promise<void>;
 
-/** The samples of `npm start -- --with kubernetes,swarm`. The swarm shows a verdict that is not green. */
+/** The samples of `npm start -- --with swarm,ucp,dcos,upsun`. */
 async function overview(shoot: TakeScreenshot): Promise<void> {
   const work = await temporaryFolder('pictures');
   const stops = [work.remove];
-  const starters = startersOf([...DEFAULT_SAMPLES, 'kubernetes', 'swarm']);
-  const { folder, env, missing } = await startClusters(
-    work.path,
-    noLog,
-    (stop) => stops.unshift(stop),
-    starters,
-  );
+  const starters = startersOf([...DEFAULT_SAMPLES, 'swarm', 'ucp', 'dcos', 'upsun']);
+  const sandbox = await startClusters(work.path, noLog, (stop) => stops.unshift(stop), starters);
+  const { folder, env, missing } = sandbox;
   for (const line of missing) console.error(line);
+  // This sample is at risk until it is backed up.
+  await runCli(sandbox, 'backup', 'swarm').catch(console.error);
+  await deleteFailedBackups(sandbox).catch(console.error);
+  const agent = startSampleAgent(sandbox);
+  stops.unshift(() => agent.stop());
   const configuration = await readFile(join(folder, CONFIG), 'utf8');
   const files = { [CONFIG]: configuration.replaceAll('"./', `"${folder}/`) };
   const window = await openWorkbench({ files, env });
@@ -62,6 +71,16 @@ async function overview(shoot: TakeScreenshot): Promise<void> {
     await window.close();
     for (const stop of stops) await stop();
   }
+}
+
+/** The mocks begin with a failed backup each, whose red mark would need explaining beside a green verdict. */
+async function deleteFailedBackups(sandbox: Sandbox): Promise<void> {
+  const { hosted } = JSON.parse(await runCli(sandbox, 'list', '--json')) as {
+    hosted: { cluster: string; backups: HostedBackup[] }[];
+  };
+  for (const { cluster, backups } of hosted)
+    for (const { id } of backups.filter(({ state }) => state === 'failed'))
+      await runCli(sandbox, 'manage', 'delete', id, '--cluster', cluster, '--yes');
 }
 
 async function consul(shoot: TakeScreenshot): Promise<void> {
@@ -234,7 +253,7 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
   try {
     await window.openView('Cluster Backup');
     await window.expand(VIEW, /^shop/);
-    await window.row(VIEW, /newest good/);
+    await window.row(VIEW, /default for restores/);
     const add = page.getByRole('button', { name: 'Add Schedule' });
     const limits = page.getByRole('tab', { name: /^Production/ });
     await window.contextMenu(
@@ -256,7 +275,7 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
     await (await window.row(VIEW, /^shop/)).locator('.monaco-tl-twistie').click();
     await window.expand(VIEW, /^prod/);
     const plan = page.getByRole('heading', { name: 'Restore plan: prod' });
-    await window.contextMenu(VIEW, /newest good/, 'Restore…', plan);
+    await window.contextMenu(VIEW, /default for restores/, 'Restore…', plan);
     await page.getByText('Marathon restarts').first().waitFor();
     await shoot(window, 'dcos-restore-plan');
   } finally {

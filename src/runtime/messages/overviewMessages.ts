@@ -4,7 +4,6 @@ import type { Mark } from './timelineMark';
 
 export interface RowButton {
   title: string;
-  hint?: string | undefined;
   /** It solves a problem. */
   isFix?: boolean | undefined;
 }
@@ -20,9 +19,9 @@ export interface ShownCluster {
   problems: string[];
   /** All problems in sentences. */
   explanation: string;
-  /** *Back Up* and *Restore…*. */
+  /** *Back Up*, *Restore…* and *Details*. */
   verbs: RowButton[];
-  /** What solves the most important problem, or else the first step that is left to set up. */
+  /** What solves the most important problem. */
   nextStep?: RowButton | undefined;
   facts: { icon: string; text: string }[];
   /** Its backups can be compared with each other, and with those of its type. */

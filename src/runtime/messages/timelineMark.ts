@@ -13,4 +13,7 @@ export interface Mark {
   amount?: number | undefined;
   /** Sizes are drawn as a line. */
   size?: number | undefined;
+  /** What the bar and the line show for this mark, in words. */
+  amountText?: string | undefined;
+  sizeText?: string | undefined;
 }

@@ -25,7 +25,7 @@ import { isVerified } from '../../core/backups/policyBackup';
 import { FACT } from '../../core/model/backupFacts';
 
 /** Marks the backup that a cluster's verdict rests on. */
-export const NEWEST_RESTORABLE = 'newest good';
+export const NEWEST_RESTORABLE = 'default for restores';
 
 /** The facts that are alike for most backups. A quick pick has room for them, a row of the tree has not. */
 const ROUTINE_FACTS = new Set([

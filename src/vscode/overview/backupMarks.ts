@@ -35,15 +35,25 @@ export function backupMarks(
       const text = applicableEntries([
         state,
         ...namesOf(backup),
-        pinned && 'pinned',
-        copyOnly && 'only a copy',
-        changes && changesText(changes),
-        (manifest && incrementalSizeText(manifest)) ?? (bytes > 0 && bytesText(bytes)),
+        pinned && 'pinned, so it is kept',
+        copyOnly && 'only its copy is left',
       ]).join(' · ');
+      const amountText = changes && `Since the previous backup: ${changesText(changes, 'object')}`;
+      const size = (manifest && incrementalSizeText(manifest)) ?? (bytes > 0 && bytesText(bytes));
+      const sizeText = size ? `Size: ${size}` : undefined;
       const amount = changes && changes.added + changes.removed + changes.changed;
       // The size of a part would look like a loss of data.
       const isWhole = isProtection(backup) && !lacksParts(backup, requirement);
-      return { id, time, style, text, amount, size: isWhole ? bytes : undefined };
+      return {
+        id,
+        time,
+        style,
+        text,
+        amount,
+        amountText,
+        size: isWhole ? bytes : undefined,
+        sizeText,
+      };
     });
   return marks.reverse();
 }
@@ -54,16 +64,18 @@ function stateOf(backup: Backup, requirement: Requirement): [MarkStyle, string] 
   if (failed) return ['bad', 'failed'];
   if (missing || check === 'damaged') {
     const loss = missing ? 'file missing' : hosted ? 'can’t be restored' : 'damaged';
-    return hasIntactFile(backup) ? ['warning', `${loss}, intact copy`] : ['bad', loss];
+    return hasIntactFile(backup) ? ['warning', `${loss}, but its copy is intact`] : ['bad', loss];
   }
-  if (backup.safety) return ['minor', 'safety backup'];
+  if (backup.safety) return ['minor', 'safety backup, made automatically for a restore'];
   if (backup.isExport) return ['minor', 'export'];
   if (backup.isOtherFile) return ['minor', 'not a backup'];
-  if (!isProtection(backup) || lacksParts(backup, requirement)) return ['minor', 'partial'];
+  if (!isProtection(backup) || lacksParts(backup, requirement))
+    return ['minor', 'backup of only a part of the cluster'];
   const [flaw] = flawsOf(backup, requirement.selection);
   if (flaw !== undefined) return ['warning', flaw.label];
-  if (!hasIntactFile(backup)) return ['open', hosted ? 'not finished' : 'not verified'];
-  return [copyOnly === undefined ? 'good' : 'info', 'restorable'];
+  if (!hasIntactFile(backup))
+    return ['open', hosted ? 'backup not finished' : 'backup not verified yet'];
+  return [copyOnly === undefined ? 'good' : 'info', 'restorable backup'];
 }
 
 /** Returns the label, and the environment on a platform. Names that were generated say nothing new. */

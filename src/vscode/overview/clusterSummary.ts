@@ -1,13 +1,12 @@
 import { newestRestorable } from '../../core/backups/restorable';
 import {
-  backupsInFolder,
   type ClusterEntry,
   entryTitle,
   type OnMachine,
   type Silence,
 } from '../../runtime/cluster/clusterEntry';
 import type { RowButton, ShownCluster } from '../../runtime/messages/overviewMessages';
-import { type Backup, filesInFolder } from '../../core/backups/backup';
+import type { Backup } from '../../core/backups/backup';
 import { locationText } from '../../core/copies/copyAddress';
 import { applicableEntries } from '../../core/model/sheet';
 import { commands } from '../../ids';
@@ -20,13 +19,11 @@ import {
 } from '../../sheets/clusterState';
 import { machineTitle } from '../../sheets/silence';
 import { RESTORE_UNFINISHED } from '../../sheets/unfinished';
-import { ageText, counted, spanText } from '../../text/figures';
+import { counted } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../store/copyLocations';
 import { type Fix, fixesOf, silenceFixes } from '../ui/fixes';
-import { isPlatformUnread, setupSteps } from '../ui/setupSteps';
-import { protectionSummary } from '../../sheets/protection';
-import { startedTexts } from '../../sheets/databases';
+import { isPlatformUnread } from '../ui/setupSteps';
 
 /** A cluster, and all that is known about it. */
 export interface ClusterFindings {
@@ -42,7 +39,7 @@ type Action = Fix & RowButton;
 type Fact = ShownCluster['facts'][number];
 
 /** The page gets no command, and sends back only the title. */
-const buttonOf = ({ title, hint, isFix }: Action): RowButton => ({ title, hint, isFix });
+const buttonOf = ({ title, isFix }: Action): RowButton => ({ title, isFix });
 
 /** Returns a cluster as the overview shows it, and its actions by title. */
 export function clusterSummary(findings: ClusterFindings, now: Date) {
@@ -52,23 +49,20 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
   const needsBackup = step?.command === commands.createBackup;
   const nextStep = needsBackup ? undefined : step;
   const argument = { entry };
-  const verbs: Action[] = state.silence
-    ? []
-    : [
-        { title: 'Back Up', command: commands.createBackup, argument, isFix: needsBackup },
-        { title: 'Restore…', command: commands.restoreBackup, argument },
-      ];
+  const verbs = applicableEntries<Action>([
+    !state.silence && {
+      title: 'Back Up',
+      command: commands.createBackup,
+      argument,
+      isFix: needsBackup,
+    },
+    !state.silence && { title: 'Restore…', command: commands.restoreBackup, argument },
+    { title: 'Details', command: commands.showProtection, argument },
+  ]);
+  // One line. All else is on the cluster's page.
   const facts = state.silence
     ? lastSeenFacts(entry, now)
-    : applicableEntries([
-        protectionFact(findings),
-        scheduleFact(findings, now),
-        copiesFact(findings),
-        encryptionFact(findings),
-        rehearsalFact(findings, now),
-        ...startedTexts(state.verdict ?? {}, now).map((text): Fact => ({ icon: 'database', text })),
-        countFact(findings),
-      ]);
+    : applicableEntries([countFact(findings), scheduleFact(findings, now), copiesFact(findings)]);
   const shown: ShownCluster = {
     key,
     name: entryTitle(entry),
@@ -90,8 +84,7 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
   return { shown, actions: new Map(actions.map((action) => [action.title, action])) };
 }
 
-function nextStepOf(findings: ClusterFindings): Action | undefined {
-  const { entry, state, isAutomated = false } = findings;
+function nextStepOf({ entry, state }: ClusterFindings): Action | undefined {
   const argument = { entry };
   // An unfinished restore comes first, because programs are stopped.
   if (state.lines.some(({ code }) => code === RESTORE_UNFINISHED))
@@ -102,9 +95,7 @@ function nextStepOf(findings: ClusterFindings): Action | undefined {
       isFix: true,
     };
   const [fix] = state.lines.flatMap((problem) => fixesOf(entry, problem));
-  if (fix !== undefined) return { ...fix, isFix: true };
-  const [step] = state.silence ? [] : setupSteps(entry, state, isAutomated);
-  return step && { title: step.title, hint: step.why, command: step.command, argument };
+  return fix && { ...fix, isFix: true };
 }
 
 /** Returns the lane of a machine whose clusters are not known, and its actions by title. */
@@ -149,13 +140,6 @@ function lastSeenFacts(entry: ClusterEntry, now: Date): Fact[] {
   ]);
 }
 
-function protectionFact({ entry, state }: ClusterFindings): Fact | undefined {
-  const { protection = [] } = state.verdict ?? {};
-  const text = protectionSummary(protection, entry.definition);
-  // A single snapshot of everything needs no list.
-  return protection.length < 2 || text === '' ? undefined : { icon: 'shield', text };
-}
-
 function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
   const { entry, state } = findings;
   const fact = (text: string) => ({ icon: 'calendar', text });
@@ -165,7 +149,7 @@ function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
     const time = state.next > now.getTime() ? timeText(state.next, now) : 'now';
     if (state.needsEditor) return fact(`Next backup due ${time}, if VS Code is open`);
     return fact(
-      `Next backup due ${time}${state.isRunnerUnknown ? ', if VS Code or an agent starts it' : ''}`,
+      `Next backup due ${time}${state.isRunnerUnknown ? ', if schedules are running' : ''}`,
     );
   }
   // There is a schedule, but its next time depends on backups that are not known.
@@ -177,61 +161,30 @@ function scheduleFact(findings: ClusterFindings, now: Date): Fact | undefined {
 /** Counts the copies of the backup that the verdict rests on. */
 function copiesFact({ entry, state, backups }: ClusterFindings): Fact | undefined {
   if (entry.dependsOnPlatform) {
-    const text = state.verdict?.onlyOnPlatform ? 'Only on the platform' : 'On the platform';
+    const text = state.verdict?.onlyOnPlatform
+      ? 'Stored only on the platform'
+      : 'Stored on the platform';
     return { icon: 'cloud', text };
   }
   const locations = copyTargets(entry).map(({ to }) => to);
-  if (locations.length === 0) return { icon: 'cloud', text: 'No copy' };
+  if (locations.length === 0) return { icon: 'cloud', text: 'No second copy' };
   if (state.verdict === undefined) return undefined;
   const backup = backups.find(({ id }) => id === state.verdict?.backup?.id);
   const { length } = locations
     .filter((to) => backup?.copies?.includes(to) || backup?.intactCopy === to)
     .filter((to) => !entry.goneCopies?.get(to)?.includes(backup?.id ?? ''));
-  const all = counted(locations.length, 'copy', 'copies');
-  const count = length === locations.length ? all : `${length} of ${all}`;
+  const text = (where: string) => ({ icon: 'cloud', text: `Copied to ${where}` });
+  const all = counted(locations.length, 'location');
+  if (length < locations.length) return text(`${length} of ${all}`);
   const { sameDisk = [] } = entry;
-  const where = sameDisk.length === locations.length ? '' : `${sameDisk.length} `;
-  return {
-    icon: 'cloud',
-    text: sameDisk.length > 0 ? `${count}, ${where}on the same disk` : count,
-  };
-}
-
-/** The setting applies to new backups, so older ones without encryption are counted. */
-function encryptionFact({ entry }: ClusterFindings): Fact | undefined {
-  if (entry.dependsOnPlatform) return undefined;
-  const { length } = backupsInFolder(entry).filter((backup) =>
-    filesInFolder(backup).some(({ manifest }) => manifest.encryption.kind === 'none'),
-  );
-  const isOff = entry.config.encryption === 'none';
-  if (!isOff && length === 0) return { icon: 'lock', text: 'Encrypted' };
-  return {
-    icon: 'unlock',
-    text: isOff ? 'Not encrypted' : `${counted(length, 'backup')} not encrypted`,
-  };
-}
-
-function rehearsalFact({ entry }: ClusterFindings, now: Date): Fact | undefined {
-  if (entry.definition.loadRehearsal === undefined || entry.backups.length === 0) return undefined;
-  const [last] = entry.backups
-    .flatMap(({ files }) => files.flatMap(({ manifest }) => manifest.drill ?? []))
-    .sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
-  const took =
-    last?.seconds === undefined
-      ? ''
-      : `, took ${spanText(Math.max(1, last.seconds)).replace(/seconds?/, 's')}`;
-  const age = last && ageText(last.at, now);
-  const passed = last?.partial ? 'Partly rehearsed' : 'Rehearsed';
-  const result = last?.result === 'ok' ? `${passed} ${age}${took}` : `Rehearsal failed ${age}`;
-  return {
-    icon: 'beaker',
-    text: last === undefined ? 'Not rehearsed' : result,
-  };
+  // A location on the same disk is lost with the backup folder, so it does not count.
+  const elsewhere = locations.length - sameDisk.length;
+  return text(elsewhere > 0 ? counted(elsewhere, 'other location') : 'the same disk');
 }
 
 function countFact({ backups }: ClusterFindings): Fact | undefined {
   if (backups.length === 0) return undefined;
-  const undated = backups.filter((one) => one.undated).length;
+  const undated = backups.filter((backup) => backup.undated).length;
   const text = applicableEntries([
     counted(backups.length, 'backup'),
     undated > 0 && `${undated} without a known time`,

@@ -116,7 +116,11 @@ class OverviewPanel {
       const drawn = backupMarks(backups, entry.judged, (one) => changes.of(entry, one));
       // The backups may be lost with their machine.
       marks[entry.key] = entry.silence
-        ? drawn.map((mark) => ({ ...mark, style: 'open', text: 'not known now' }))
+        ? drawn.map((mark) => ({
+            ...mark,
+            style: 'open',
+            text: 'backup whose state is not known now',
+          }))
         : drawn;
     }
     // A comparison starts a process, which would delay the remaining verdicts.

@@ -4,16 +4,7 @@ import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { ClusterState } from '../../sheets/clusterState';
 import { backupFolderLabels } from '../../sheets/backupFolder';
 import type { CommandButton } from './messages/notify';
-import {
-  NEEDS_EDITOR,
-  ONLY_ON_PLATFORM,
-  SET_UP_SCHEDULES,
-  SETUP_REASONS,
-  setupLacks,
-  type SetupLack,
-} from '../../sheets/setup';
-import { clusterNotes, type ClusterNote } from '../../core/verdict/notes';
-import { FIX_BUTTONS } from './messages/fixButtons';
+import { ONLY_ON_PLATFORM, SETUP_REASONS, setupLacks, type SetupLack } from '../../sheets/setup';
 
 /** Something that a cluster lacks, with the button that adds it. */
 export interface SetupStep {
@@ -28,57 +19,23 @@ const BUTTONS: Readonly<Record<SetupLack, Omit<SetupStep, 'why'>>> = {
   encryption: { title: 'Encrypt Backups…', command: commands.encryptBackups },
 };
 
-const NOTE_BUTTONS: Readonly<Record<ClusterNote['code'], Omit<SetupStep, 'why'>>> = {
-  sameDisk: { ...FIX_BUTTONS.openConfiguration, title: 'Choose Another Disk for Copies…' },
-  largeData: FIX_BUTTONS.allowIncremental,
-  nobodyTold: FIX_BUTTONS.addRecipient,
-};
-
-const AGENT_STEP: SetupStep = {
-  why: NEEDS_EDITOR,
-  title: SET_UP_SCHEDULES,
-  command: commands.setUpSchedules,
-};
-
 /** Until its backups are listed, it is not known whether a platform makes them by itself. */
 export function isPlatformUnread(entry: ClusterEntry, verdict: ClusterState['verdict']): boolean {
   return entry.dependsOnPlatform && (verdict?.state ?? 'unknown') === 'unknown';
 }
 
-/**
- * Returns the steps that are left to scheduled, encrypted backups with a copy.
- *
- * @param isAutomated the platform makes backups by itself
- */
-export function setupSteps(
-  entry: ClusterEntry,
-  { verdict, needsEditor }: Pick<ClusterState, 'verdict' | 'needsEditor'>,
-  isAutomated: boolean,
-): SetupStep[] {
-  if (isPlatformUnread(entry, verdict)) return [];
-  return [
-    ...(needsEditor ? [AGENT_STEP] : []),
-    ...lackingSteps(entry, isAutomated),
-    ...(verdict?.onlyOnPlatform ? outsideSteps(entry) : []),
-    ...clusterNotes(entry.config, entry.sameDisk).map(({ code, text }) => ({
-      ...NOTE_BUTTONS[code],
-      why: text,
-    })),
-  ];
-}
-
 /** Returns the button for the first step that is left. */
 export function nextSetupStep(entry: ClusterEntry): CommandButton | undefined {
-  const [step] = lackingSteps(entry, false);
+  const [step] = lackingSteps(entry);
   return step && [step.title, step.command, { entry }];
 }
 
-function lackingSteps(entry: ClusterEntry, isAutomated: boolean): SetupStep[] {
+function lackingSteps(entry: ClusterEntry): SetupStep[] {
   const isInFolder =
     backupFolderLabels(entry.definition) !== undefined &&
     (!entry.dependsOnPlatform ||
       (entry.judged.storage === 'backupFolder' && !entry.definition.capabilities.exports));
-  return setupLacks(entry.config, { isInFolder, isAutomated }).map((lack) => ({
+  return setupLacks(entry.config, { isInFolder }).map((lack) => ({
     why: SETUP_REASONS[lack],
     ...BUTTONS[lack],
   }));

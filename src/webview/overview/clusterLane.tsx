@@ -4,7 +4,7 @@ import type {
   ShownCluster,
 } from '../../runtime/messages/overviewMessages';
 import { capitalised } from '../../text/figures';
-import { Button, Icon, Link } from '../components/controls';
+import { Button, Icon } from '../components/controls';
 import { post } from '../components/page';
 import type { Mark } from '../timeline/shapes';
 import type { Lane } from '../timeline/timeline';
@@ -24,14 +24,14 @@ export function clusterLane(
     hasChart: marks.some(({ size, amount }) => size || amount),
     class: `${verdict.tone} ${state} ${isRevealed ? 'revealed' : ''}`,
     header: <Header {...cluster} cluster={key} />,
-    footer: <Footer {...cluster} cluster={key} />,
+    footer: <Facts name={name} facts={cluster.facts} />,
   };
 }
 
 type Props = Omit<ShownCluster, 'key'> & { cluster: string };
 
 function Header(row: Props) {
-  const { name, type, verdict, problems, explanation, nextStep } = row;
+  const { name, type, verdict, problems, explanation, nextStep, verbs } = row;
   const isSentence = problems.includes(explanation);
   return (
     <>
@@ -53,35 +53,21 @@ function Header(row: Props) {
         )}
         {!isSentence && <span class="hidden">{explanation}</span>}
       </div>
-      {nextStep?.isFix && <Buttons {...row} buttons={[nextStep]} />}
+      {nextStep && <Buttons {...row} buttons={[nextStep]} />}
+      {verbs.length > 0 && <Buttons {...row} buttons={verbs} />}
     </>
   );
 }
 
-function Footer(row: Props) {
-  const { cluster, name, facts, verbs, nextStep } = row;
+function Facts({ name, facts }: Pick<ShownCluster, 'name' | 'facts'>) {
   return (
-    <div class="lane-footer">
-      <ul class="lane-facts" aria-label={`Facts of ${name}`}>
-        {facts.map(({ icon, text }) => (
-          <li>
-            <Icon name={icon} /> {text}
-          </li>
-        ))}
-        {nextStep && !nextStep.isFix && (
-          <li>
-            Next:{' '}
-            <Link
-              hint={nextStep.hint ?? ''}
-              onClick={() => send({ type: 'run', cluster, id: nextStep.title })}
-            >
-              {nextStep.title}
-            </Link>
-          </li>
-        )}
-      </ul>
-      <Buttons {...row} buttons={verbs} />
-    </div>
+    <ul class="lane-facts" aria-label={`Facts of ${name}`}>
+      {facts.map(({ icon, text }) => (
+        <li>
+          <Icon name={icon} /> {text}
+        </li>
+      ))}
+    </ul>
   );
 }
 

@@ -16,6 +16,7 @@ import {
   useSavedState,
 } from '../components/page';
 import type { Mark, MarkStyle } from '../timeline/shapes';
+import { AmountShape, SizeShape } from '../timeline/symbols';
 import { type Lane, Legend, Timeline } from '../timeline/timeline';
 import { clusterLane } from './clusterLane';
 import { RANGES, defaultRange, timeRangeOf } from './ranges';
@@ -37,8 +38,8 @@ const STATE_WORDS: Record<ShownCluster['state'] | 'attention', string> = {
 };
 
 const STYLE_NAMES: Partial<Record<MarkStyle, string>> = {
-  good: 'Restorable',
-  info: 'Only a copy',
+  good: 'Restorable backup',
+  info: 'Only its copy is left',
   open: 'Not verified',
   minor: 'Safety or partial backup',
   warning: 'Has a problem',
@@ -201,12 +202,12 @@ function Clusters(
           >
             {all.some(({ amount }) => amount) && (
               <span>
-                <Sample class="amounts" d="M2 13V8h3v5ZM8 13V2h3v11Z" /> Changes
+                <AmountShape /> Changed objects
               </span>
             )}
             {all.some(({ size }) => size) && (
               <span>
-                <Sample class="size-line" d="M1 11L6 8L9 8L13 4" /> Size
+                <SizeShape /> Size of the backups
               </span>
             )}
           </Legend>
@@ -218,14 +219,6 @@ function Clusters(
         </footer>
       )}
     </>
-  );
-}
-
-function Sample(path: { class: string; d: string }) {
-  return (
-    <svg class="shape" width="14" height="14">
-      <path {...path} />
-    </svg>
   );
 }
 

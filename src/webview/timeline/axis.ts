@@ -13,8 +13,8 @@ export interface Scale extends TimeRange {
   x(time: number): number;
 }
 
-/** In pixels. The left one has room for the largest size, and the count of older marks. */
-const LEFT_MARGIN = 48;
+/** In pixels. The left one has room for the count of older marks. */
+const LEFT_MARGIN = 56;
 const RIGHT_MARGIN = 14;
 const MIN_TICK_GAP = 64;
 

@@ -8,7 +8,6 @@ export const MARK_STYLES = ['minor', 'open', 'info', 'good', 'warning', 'bad'] a
 
 /** In pixels. */
 export const MARK_RADIUS = 4.5;
-const MIN_RADIUS = 1.5;
 const MINOR_OFFSET = 7;
 const MINOR_RADIUS = 3.5;
 /** Marks that are closer than this are drawn as one, so that the drawing does not grow with their number. */
@@ -37,20 +36,17 @@ export function shapePath(style: MarkStyle, centre: number, y: number, radius: n
 }
 
 /**
- * Returns the SVG path of the marks of one style. Marks shrink where they are dense, but problems keep their size.
+ * Returns the SVG path of the marks of one style. Dense marks overlap, because a smaller one would seem to mean something.
  *
  * @param marks oldest first, as everywhere in this file
  */
 export function marksPath(marks: readonly Mark[], style: MarkStyle, scale: Scale, y: number) {
   const ofStyle = marks.filter((mark) => mark.style === style && mark.time >= scale.from);
   const xs = columnsOf(ofStyle, scale).map(({ x }) => x);
-  const isProblem = style === 'bad' || style === 'warning';
-  const radiusAt = (index: number) =>
-    isProblem ? MARK_RADIUS : clamp(gapAt(xs, index) / 2 - 0.5, MIN_RADIUS, MARK_RADIUS);
   // A safety backup is often made right after another backup, which would cover it.
   if (style === 'minor')
     return xs.map((x) => shapePath(style, x, y + MINOR_OFFSET, MINOR_RADIUS)).join('');
-  return xs.map((x, index) => shapePath(style, x, y, radiusAt(index))).join('');
+  return xs.map((x) => shapePath(style, x, y, MARK_RADIUS)).join('');
 }
 
 /** Returns the SVG path of the bars. Their height grows with the square root, so that a small change is still visible. */
@@ -89,7 +85,7 @@ export function sizePaths(marks: readonly Mark[], scale: Scale, height: number) 
   const [first, second] = drawn;
   if (first === undefined || second === undefined) return undefined;
   const line = `M${points.join('L')}`;
-  return { most, line, area: `${line}V${height}H${rounded(first.x)}Z` };
+  return { line, area: `${line}V${height}H${rounded(first.x)}Z` };
 }
 
 /** Returns the marks that a pointer at `x` can't tell apart, newest first. */

@@ -3,7 +3,8 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { scaleOf, ticksOf, type TimeRange } from './axis';
 import type { Mark, MarkStyle } from './shapes';
-import { Shape, Track, type TrackProps } from './track';
+import { Shape } from './symbols';
+import { Track, type TrackProps } from './track';
 
 /** One row of a timeline. */
 export interface Lane extends Pick<TrackProps, 'label' | 'marks' | 'hasChart'> {

@@ -1,7 +1,6 @@
 import { useId, useMemo, useState } from 'preact/hooks';
-import { bytesText, countText } from '../../text/figures';
-import { timeText } from '../../text/localTime';
 import type { Scale, Tick } from './axis';
+import { hasModifier, MarkList, markText, Tooltip } from './popups';
 import {
   barsPath,
   type Mark,
@@ -9,8 +8,6 @@ import {
   MARK_STYLES,
   marksAt,
   marksPath,
-  type MarkStyle,
-  shapePath,
   sizePaths,
 } from './shapes';
 
@@ -34,11 +31,8 @@ export interface TrackProps {
 /** Heights in pixels. */
 const CHART_PX = 26;
 const MARKS_PX = 22;
-/** How many marks a page key skips, and how many more a list shows when it is scrolled to its end. */
+/** How many marks a page key skips. */
 const PAGE_MARKS = 10;
-const LIST_PAGE_MARKS = 100;
-
-const markText = ({ time, text }: Mark) => [timeText(time), text].filter(Boolean).join(' · ');
 
 /** The marks of one lane. To the keyboard and to screen readers, it is a list box. */
 export function Track(props: TrackProps) {
@@ -128,7 +122,8 @@ export function Track(props: TrackProps) {
         {endsNow && <path class="now" d={`M${scale.x(scale.until)} 0V${height}`} />}
         {drawing}
         {marks.filter(({ id }) => selected.includes(id)).map((mark) => ring(mark, 'selected'))}
-        {described[0] && ring(described[0], 'active')}
+        {/* A ring would cover the count of the older marks. */}
+        {described[0] && described[0].time >= scale.from && ring(described[0], 'active')}
       </svg>
       {active && (
         <span
@@ -152,10 +147,6 @@ export function Track(props: TrackProps) {
   );
 }
 
-function hasModifier({ ctrlKey, metaKey, shiftKey }: MouseEvent | KeyboardEvent): boolean {
-  return ctrlKey || metaKey || shiftKey;
-}
-
 function Drawing(props: { marks: readonly Mark[]; scale: Scale; chartHeight: number; y: number }) {
   const { marks, scale, chartHeight, y } = props;
   const sizes = sizePaths(marks, scale, chartHeight);
@@ -165,79 +156,19 @@ function Drawing(props: { marks: readonly Mark[]; scale: Scale; chartHeight: num
     <g>
       {sizes && <path class="size-area" d={sizes.area} />}
       {sizes && <path class="size-line" d={sizes.line} />}
-      {sizes && (
-        <text class="size-text" y="9">
-          max size
-          <tspan x="0" dy="12">
-            {bytesText(sizes.most)}
-          </tspan>
-        </text>
-      )}
       <path class="amounts" d={barsPath(marks, scale, chartHeight)} />
       <path class="base" d={`M${scale.x(scale.from)} ${y}H${scale.x(scale.until)}`} />
       {MARK_STYLES.map((style) => (
         <path class={`mark mark-${style}`} d={marksPath(marks, style, scale, y)} />
       ))}
       {older.length > 0 && (
-        <text class={hasOlderProblem ? 'older bad' : 'older'} x={scale.x(-Infinity)} y={y + 4}>
+        <text class={hasOlderProblem ? 'older bad' : 'older'} x={scale.x(-Infinity)} y={y - 2}>
           {older.length < 1000 ? older.length : `${Math.floor(older.length / 1000)}k`} older
+          <tspan x={scale.x(-Infinity)} dy="11">
+            {older.length === 1 ? ' backup' : ' backups'}
+          </tspan>
         </text>
       )}
     </g>
-  );
-}
-
-/** Shifts a box by a share of its own width, so that it stays inside the track wherever its mark is. */
-function placedAt([mark]: readonly Mark[], scale: Scale) {
-  const share = (100 * scale.x(mark?.time ?? 0)) / scale.width;
-  return { left: `${share}%`, translate: `${-share}%` };
-}
-
-function Tooltip({ marks, scale }: { marks: readonly Mark[]; scale: Scale }) {
-  const [newest] = marks;
-  return (
-    <div class="popup tooltip" aria-hidden="true" style={placedAt(marks, scale)}>
-      {newest && markText(newest)}
-      {marks.length > 1 && <span class="second">and {countText(marks.length - 1)} more</span>}
-    </div>
-  );
-}
-
-/** Lets the pointer choose among marks that overlap. The keyboard reaches each of them on the track. */
-function MarkList(props: {
-  marks: readonly Mark[];
-  scale: Scale;
-  onChoose: (mark: Mark, adds: boolean) => void;
-}) {
-  const { marks, scale, onChoose } = props;
-  const [count, setCount] = useState(LIST_PAGE_MARKS);
-  const onScroll = ({ currentTarget: list }: { currentTarget: Element }) => {
-    if (list.scrollTop + 2 * list.clientHeight > list.scrollHeight)
-      setCount(count + LIST_PAGE_MARKS);
-  };
-  return (
-    <div
-      class="popup mark-list"
-      aria-hidden="true"
-      style={placedAt(marks, scale)}
-      onScroll={onScroll}
-      // Keeps the focus on the track.
-      onMouseDown={(event) => event.preventDefault()}
-    >
-      {marks.slice(0, count).map((mark) => (
-        <div onClick={(event) => onChoose(mark, hasModifier(event))}>
-          <Shape style={mark.style} /> {markText(mark)}
-        </div>
-      ))}
-    </div>
-  );
-}
-
-/** The shape of a style, for a legend or a list. */
-export function Shape({ style }: { style: MarkStyle }) {
-  return (
-    <svg class="shape" width="14" height="14" aria-hidden="true">
-      <path class={`mark mark-${style}`} d={shapePath(style, 7, 7, MARK_RADIUS)} />
-    </svg>
   );
 }

@@ -69,6 +69,20 @@ describe('The overview in a browser @repeatable', function () {
     assert.deepEqual(await last(), { type: 'open', backup: backup('c42', 190) });
   });
 
+  it('explains a mark with its bar and its size, and the count at the left edge', async () => {
+    const words = { amountText: '3 objects added', sizeText: 'Size: 2 kB' };
+    const marks = sampleMarks('prod', 35, 24).map((mark) => ({ ...mark, ...words }));
+    await screen.reply(sampleOverview([sampleCluster('prod')], { prod: marks }));
+    const tooltip = screen.page.locator('.tooltip');
+    await lane('prod').press('ArrowLeft');
+    assert.match(await tooltip.innerText(), /number 33\s+3 objects added\s+Size: 2 kB$/);
+    await lane('prod')
+      .getByRole('option', { name: /3 objects added · Size: 2 kB$/ })
+      .waitFor();
+    await lane('prod').getByText('4 older backups').hover({ force: true });
+    await tooltip.getByText('4 backups from before this time range').waitFor();
+  });
+
   it('keeps the backups and the focus when only a verdict changes', async () => {
     const { key } = overdue;
     await screen.reply(

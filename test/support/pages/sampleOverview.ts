@@ -12,8 +12,8 @@ export function sampleCluster(name: string, changes: Partial<ShownCluster> = {})
     verdict: { label: 'Restorable · 1 hour old', tone: 'good', icon: 'pass-filled' },
     problems: [],
     explanation: '',
-    verbs: [{ title: 'Back Up' }, { title: 'Restore…' }],
-    facts: [{ icon: 'cloud', text: 'No copy' }],
+    verbs: [{ title: 'Back Up' }, { title: 'Restore…' }, { title: 'Details' }],
+    facts: [{ icon: 'cloud', text: 'No second copy' }],
     canCompare: true,
     ...changes,
   };

@@ -243,7 +243,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const backups = tree.getChildren(main).map((node) => item(node));
       assert.deepEqual(
         backups.map(({ description }) => description),
-        ['', 'newest good'],
+        ['', 'default for restores'],
       );
       assert.deepEqual(
         backups.map(({ contextValue }) => contextValue),

@@ -21,7 +21,7 @@ describe('The row of a backup', () => {
     assert.equal(rowText({}, { changes }), `${time} | 4 objects changed`);
     assert.equal(
       rowText({ label: 'friday', pin: true }, { changes, isNewestRestorable: true }),
-      `friday | pinned | newest good | ${time} | 4 objects changed`,
+      `friday | pinned | default for restores | ${time} | 4 objects changed`,
     );
   });
 

@@ -8,6 +8,7 @@ import { clusterState, type Findings, silentState } from '../../../../src/sheets
 import { systemById } from '../../../../src/systems/registry';
 import { backupMarks } from '../../../../src/vscode/overview/backupMarks';
 import { clusterSummary } from '../../../../src/vscode/overview/clusterSummary';
+import { restoreTestRow, unencryptedText } from '../../../../src/vscode/status/backupFacts';
 import { asMissing } from '../../../../src/vscode/store/missingClusters';
 import { sampleEntry } from '../../../support/editor/entries';
 
@@ -51,6 +52,7 @@ function summaryOf(
   const state = clusterState(entry, { verdict: verdictOf(entry, entry.judged, now), ...findings });
   const { shown, actions } = clusterSummary({ entry, state, backups }, now);
   return {
+    entry,
     label: shown.verdict.label,
     tone: shown.verdict.tone,
     verbs: shown.verbs.map(({ title }) => [title, actions.get(title)?.command]),
@@ -68,59 +70,66 @@ describe('the marks of the overview', () => {
 
   it('are green only for a backup that the cluster could be restored from', () => {
     const cases: [Partial<StoredBackup>, string, string][] = [
-      [{}, 'good', 'restorable'],
-      [{ copyOnly: 'deleted' }, 'info', 'restorable · only a copy'],
-      [{ check: 'none' }, 'open', 'not verified'],
+      [{}, 'good', 'restorable backup'],
+      [{ copyOnly: 'deleted' }, 'info', 'restorable backup · only its copy is left'],
+      [{ check: 'none' }, 'open', 'backup not verified yet'],
       [{ check: 'damaged' }, 'bad', 'damaged'],
       [{ missing: true }, 'bad', 'file missing'],
-      [{ check: 'damaged', intactCopy: '/copies' }, 'warning', 'damaged, intact copy'],
+      [{ check: 'damaged', intactCopy: '/copies' }, 'warning', 'damaged, but its copy is intact'],
       [{ incomplete: ['volume/a'] }, 'warning', 'incomplete'],
       [{ undecidedFolders: [{ path: '/mnt', nodes: ['a'] }] }, 'warning', 'lacks folders'],
       [{ rehearsed: { at: 0, isGood: false } }, 'warning', 'rehearsal failed'],
-      [{ safety: true }, 'minor', 'safety backup'],
-      [{ singleObjects: true }, 'minor', 'partial'],
-      [{ parts: ['services'] }, 'minor', 'partial'],
+      [{ safety: true }, 'minor', 'safety backup, made automatically for a restore'],
+      [{ singleObjects: true }, 'minor', 'backup of only a part of the cluster'],
+      [{ parts: ['services'] }, 'minor', 'backup of only a part of the cluster'],
     ];
     for (const [facts, style, state] of cases) {
       const mark = markOf(facts);
-      assert.deepEqual([mark?.style, mark?.text], [style, `${state} · 1.20 kB`]);
+      assert.deepEqual([mark?.style, mark?.text], [style, state]);
     }
   });
 
   it('have the label and the changes in words, and no size for a part', () => {
     const changes = { added: 1, removed: 0, changed: 2 };
     const [mark] = backupMarks([backup({}, { label: 'v2' })], {}, () => changes);
-    assert.equal(mark?.text, 'restorable · v2 · 1 added, 2 changed · 1.20 kB');
-    assert.deepEqual([mark.amount, mark.size], [3, 1200]);
+    assert.deepEqual(
+      [mark?.text, mark?.amountText, mark?.sizeText],
+      [
+        'restorable backup · v2',
+        'Since the previous backup: 1 object added, 2 objects changed',
+        'Size: 1.20 kB',
+      ],
+    );
+    assert.deepEqual([mark?.amount, mark?.size], [3, 1200]);
     assert.equal(markOf({ singleObjects: true })?.size, undefined);
   });
 });
 
 describe('a cluster in the overview', () => {
-  it('can be backed up and restored', () => {
+  it('can be backed up and restored, and leads to its page', () => {
     assert.deepEqual(summaryOf([backup()]).verbs, [
       ['Back Up', commands.createBackup],
       ['Restore…', commands.restoreBackup],
+      ['Details', commands.showProtection],
     ]);
   });
 
-  it('names its next backup, its copies and its last rehearsal', () => {
+  it('has one line of facts, and leaves its last rehearsal to its page', () => {
     const drill = { at: made, by: '', result: 'ok', seconds: 14 } as const;
     const policy = { copies: [{ to: '/a' }, { to: '/b' }] };
     const policyStatus = { lines: [], next: new Date(2026, 4, 4, 2).getTime() };
-    const { facts, buttons } = summaryOf(
+    const { entry, facts, buttons } = summaryOf(
       [backup({ copies: ['/a'] }, { drill })],
       policy,
       {},
       { policyStatus },
     );
     assert.deepEqual(facts, [
-      'Next backup due 4 May 02:00',
-      '1 of 2 copies',
-      'Not encrypted',
-      'Rehearsed 2 hours ago, took 14 s',
       '1 backup',
+      'Next backup due 4 May 02:00',
+      'Copied to 1 of 2 locations',
     ]);
+    assert.equal(restoreTestRow(entry, now)?.value, 'Passed 2 hours ago, in 14 seconds');
     assert.deepEqual(buttons, []);
   });
 
@@ -139,23 +148,20 @@ describe('a cluster in the overview', () => {
     }
   });
 
-  it('offers the first step that is left to set up, and stays green', () => {
-    const { tone, nextStep } = summaryOf([backup()]);
-    assert.deepEqual([tone, nextStep], ['good', commands.editPolicy]);
-    const schedules = [{ interval: '1y', count: 1 }];
-    assert.equal(summaryOf([backup()], { schedules }).nextStep, commands.addLocation);
+  it('does not count a copy on the same disk', () => {
+    const policy = { copies: [{ to: '/a' }, { to: '/b' }] };
+    const copiesWith = (sameDisk: string[]) =>
+      summaryOf([backup({ copies: ['/a', '/b'] })], policy, { sameDisk }).facts.at(-1);
+    assert.equal(copiesWith(['/a']), 'Copied to 1 other location');
+    assert.equal(copiesWith(['/a', '/b']), 'Copied to the same disk');
   });
 
-  it('is only called encrypted if its older backups are too', () => {
-    const config = {
-      name: 'prod',
-      encryption: { passphrase: { secret: 'a' } },
-    } as ClusterEntry['config'];
+  it('is green without a next step, and leaves what is not set up to its page', () => {
     const encrypted = backup({}, { encryption: { kind: 'passphrase' } });
-    assert.ok(summaryOf([encrypted], {}, { config }).facts.includes('Encrypted'));
-    assert.ok(
-      summaryOf([encrypted, backup()], {}, { config }).facts.includes('1 backup not encrypted'),
-    );
+    const { entry, tone, nextStep } = summaryOf([encrypted, backup()]);
+    assert.deepEqual([tone, nextStep], ['good', undefined]);
+    assert.equal(unencryptedText(entry), 'Not encrypted: 1 earlier backup.');
+    assert.equal(unencryptedText(summaryOf([encrypted]).entry), undefined);
   });
 
   it('counts a backup that has no place on the timeline', () => {
@@ -164,7 +170,7 @@ describe('a cluster in the overview', () => {
       backupMarks([undated], {}, () => undefined),
       [],
     );
-    assert.equal(summaryOf([undated]).facts.at(-1), '1 backup, 1 without a known time');
+    assert.equal(summaryOf([undated]).facts[0], '1 backup, 1 without a known time');
   });
 
   it('is at risk before a backup is overdue, if its agent has stopped', () => {
@@ -173,7 +179,7 @@ describe('a cluster in the overview', () => {
     const runners = [{ kind: 'agent', host: 'a', at: now.getTime(), isRunning: false } as const];
     const stopped = summaryOf([backup()], policy, { observed: { runners } }, { policyStatus });
     assert.deepEqual(
-      [stopped.label, stopped.facts[0], stopped.buttons],
+      [stopped.label, stopped.facts[1], stopped.buttons],
       [
         'At risk · schedules off',
         'Schedules are not running',
@@ -181,16 +187,15 @@ describe('a cluster in the overview', () => {
       ],
     );
     const unknown = summaryOf([backup()], policy, {}, { policyStatus, isRunnerUnknown: true });
-    assert.equal(unknown.facts[0], 'Next backup due 4 May 02:00, if VS Code or an agent starts it');
+    assert.equal(unknown.facts[1], 'Next backup due 4 May 02:00, if schedules are running');
   });
 
-  it('stays green, but says so and offers an agent, while only an editor runs the schedules', () => {
+  it('stays green, but says so, while only an editor runs the schedules', () => {
     const policy = { schedules: [{ interval: '1y', count: 1 }] };
     const policyStatus = { lines: [], next: new Date(2026, 4, 4, 2).getTime() };
     const summary = summaryOf([backup()], policy, {}, { policyStatus, needsEditor: true });
     assert.equal(summary.tone, 'good');
-    assert.equal(summary.facts[0], 'Next backup due 4 May 02:00, if VS Code is open');
-    assert.equal(summary.nextStep, commands.setUpSchedules);
+    assert.equal(summary.facts[1], 'Next backup due 4 May 02:00, if VS Code is open');
   });
 
   it('does not offer to run the schedules while all backups are only copies', () => {

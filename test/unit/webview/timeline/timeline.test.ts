@@ -68,8 +68,13 @@ describe('the shapes of a timeline', () => {
       mark(now - 9, { size: 10 }),
       mark(now, { size: 20 }),
     ];
-    const { most, line = '' } = sizePaths(marks, scale, 21) ?? {};
-    assert.deepEqual([most, line.match(/ \d+/g)], [20, [' 11', ' 11', ' 1']]);
+    const { line = '' } = sizePaths(marks, scale, 21) ?? {};
+    assert.deepEqual(line.match(/ \d+/g), [' 11', ' 11', ' 1']);
+  });
+
+  it('have one size, also where they are close together', () => {
+    const marks = [now - 9 * DAY, now - 5 * HOUR, now].map((time) => mark(time));
+    assert.equal(marksPath(marks, 'good', scale, 10).match(/a4\.5 /g)?.length, 6);
   });
 
   it('have a visible bar for a small change, and none for no change', () => {
