@@ -33,9 +33,9 @@ describe('the lock of a backup folder with several processes', function () {
     try {
       await assert.rejects(backupFolder.lock('prod', 'backup'), (error: Error) => {
         withCode('vault.locked')(error);
-        assert.ok(error.message.includes(`${hostname()}:${child.pid}`), error.message);
-        assert.match(error.message, /since \d{4}-\d\d-\d\dT/);
-        assert.match(error.message, /"prod".+\(backup\)/);
+        const holder = `"prod" are in use: a backup is running on the machine ${hostname()}, since `;
+        assert.ok(error.message.includes(holder), error.message);
+        assert.match(error.message, /since \d{4}-\d\d-\d\d [\d:]+Z\.$/);
         return true;
       });
       const other = await backupFolder.lock('test', 'backup');

@@ -83,6 +83,18 @@ describe('restore on the command line', () => {
     }
   });
 
+  it('says why none of the chosen objects is restored', async () => {
+    const changes = (['leave', 'leave', 'conflict'] as const).map((action, at) => ({
+      id: `kv/${at}`,
+      kind: 'key',
+      name: String(at),
+      chosen: true,
+      action,
+    }));
+    const { err } = await run([...to, '--yes'], world({}, plan({ possible: false, changes })));
+    assert.match(err, /because 2 need no change and 1 would overwrite existing data\./);
+  });
+
   it('does not read the backup if it cannot ask for confirmation', async () => {
     const outcome = await run(to, world());
     assert.equal(outcome.code, 2);
