@@ -155,7 +155,7 @@ export function clusterState(
     lowSpace && { ...lowSpace, severity: 'bad' },
     mistake !== undefined &&
       problemFromError('warning', 'mistake', 'configuration not valid', 'openConfiguration', {
-        message: `The configuration has a mistake, so cron, or an agent that starts now, makes no backups. ${mistake}`,
+        message: `The configuration has a mistake, so scheduled backups may stop. ${mistake}`,
         next: 'Correct the configuration.',
       }),
     !reasons.some(isNotRunning) &&

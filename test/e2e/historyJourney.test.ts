@@ -73,10 +73,10 @@ describe('A person who wants to know what a key was @repeatable', function () {
     await workbench.page.getByText('Found "web/" in 3 objects.').waitFor();
     // Consul also stores the name of a deleted key.
     await workbench.row(RESULTS, /^Other data in the backups/);
-    await workbench.row(RESULTS, /^Deleted between/);
+    await workbench.row(RESULTS, /^Deleted after/);
     assert.match(
       (await workbench.rows(RESULTS)).join('\n'),
-      /image.*\nUnchanged since.*\nlimits.*\nChanged between.*\npassword.*\nDeleted between/,
+      /image.*\nUnchanged since.*\nlimits.*\nChanged after.*\npassword.*\nDeleted after/,
     );
   });
 

@@ -199,7 +199,7 @@ function otherDataRow(
   return { id, sheet, children: () => rowsOf(id) };
 }
 
-/** `Changed between 3 May 10:00 and 14:00`, or `Unchanged since 1 May 10:00`. */
+/** `Changed after 3 May 10:00`, or `Unchanged since 1 May 10:00`. The side bar has room for one time. */
 function changesSheet({ count, last }: NonNullable<HistoryMatch['changes']>): RowSheet {
   const screenReaderHint = 'shows the history';
   if (last.undated) return { icon: 'question', title: 'At an unknown time', screenReaderHint };
@@ -209,10 +209,9 @@ function changesSheet({ count, last }: NonNullable<HistoryMatch['changes']>): Ro
   const { title, when } = versionTexts(last);
   // Otherwise the object would seem to be in no earlier backup.
   const again = change === 'added' && count > 1 ? ' again' : '';
-  const end = dayText(after.created) === dayText(created) ? clockText(created) : timeText(created);
   return {
     icon: CHANGE_ICONS[change],
-    title: `${title}${again} between ${timeText(after.created)} and ${end}`,
+    title: `${title}${again} after ${timeText(after.created)}`,
     facts: [
       [title, when],
       ['Changes in all backups', count],

@@ -225,8 +225,8 @@ describe('Browsing a backup from the command line', function () {
       { code, out, err },
       {
         code: 0,
-        out: '',
-        err: 'No matches in standard input.\nNot searched: masked secrets in 3 objects. To search them, add --show-secrets.\n',
+        out: 'kv/app/limits\n',
+        err: 'Not searched: masked secrets in 3 objects. To search them, add --show-secrets.\n',
       },
     );
     const closed = at.start(['ls', '-'], { stdio: ['pipe', 'pipe', 'pipe'] });

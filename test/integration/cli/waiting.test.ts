@@ -173,7 +173,7 @@ describe('A command that meets other work on its cluster', function () {
       for (const line of ['backup prod', 'restore prod --yes']) {
         const { code, err } = await at.run(line.split(' '));
         assert.equal(code, 3, err);
-        assert.match(err, /\(restore\)\. \[vault\.locked\]/);
+        assert.match(err, /a restore is running on the machine .*\. \[vault\.locked\]/);
       }
     } finally {
       await restoring.release();

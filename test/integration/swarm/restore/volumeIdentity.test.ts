@@ -103,7 +103,7 @@ describe('Docker Swarm: a volume that changes during an operation', function () 
     await inVolume(engine, 'data', 'echo y > since');
     const changed = await planned();
     assert.equal(changed.action, 'conflict', JSON.stringify(changed));
-    assert.match(changed.reason ?? '', /an earlier restore/);
+    assert.match(changed.reason ?? '', /restored from this backup before/);
     // The mark of a restore is no part of the volume's definition.
     const again = await site.backUp(engine);
     const same = changeOf(await site.plan(again, engine), 'volume/alpha/data');

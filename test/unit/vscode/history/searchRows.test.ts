@@ -69,10 +69,10 @@ describe('the rows of a search in all backups', () => {
         .join();
     };
     assert.match(titleOf(0, 'added'), /^Unchanged since \d Mar[^,]*$/);
-    assert.match(titleOf(2, 'changed'), /^Changed between \d Mar [\d: ]+ and [\d:]+$/);
-    assert.match(titleOf(1, 'removed'), /^Deleted between \d Mar[^,]*$/);
-    assert.match(titleOf(1, 'added'), /^Added between /);
-    assert.match(titleOf(2, 'added'), /^Added again between /);
+    assert.match(titleOf(2, 'changed'), /^Changed after \d Mar[^,]*$/);
+    assert.match(titleOf(1, 'removed'), /^Deleted after \d Mar[^,]*$/);
+    assert.match(titleOf(1, 'added'), /^Added after /);
+    assert.match(titleOf(2, 'added'), /^Added again after /);
   });
 
   it('say in the summary that backups were left out', () => {

@@ -335,7 +335,7 @@ describe('the plan of a swarm restore', () => {
           { facts: { images, contents: new Map([['volume/node1/data', state]]) } },
         )['volume/node1/data'];
       assert.equal(on('restored')?.action, 'conflict');
-      assert.match(on('restored')?.reason ?? '', /an earlier restore/);
+      assert.match(on('restored')?.reason ?? '', /restored from this backup before/);
       assert.equal(on('empty')?.action, 'update');
       assert.equal(on('empty')?.destructive, undefined);
       assert.equal(on('unknown')?.action, 'conflict');
