@@ -143,7 +143,11 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     registerClusterFolders(services),
     registerServerConfigurations(services),
     healthChecks,
-    view.onDidChangeVisibility(({ visible }) => healthChecks.setVisible(view, visible)),
+    view.onDidChangeVisibility(({ visible }) => {
+      healthChecks.setVisible(view, visible);
+      if (visible) missing.markOutdated(store.entries);
+    }),
+    onDidFocusWindow(() => missing.markOutdated(store.entries)),
     vscode.window.registerWebviewPanelSerializer(views.overview, {
       deserializeWebviewPanel: async (panel) =>
         (await import('./vscode/overview/overviewPanel')).reviveOverview(services, panel),
@@ -164,6 +168,15 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
 
   // Returned only to this extension's tests, so that other extensions can't reach secrets or clusters.
   return context.extensionMode === vscode.ExtensionMode.Test ? services : undefined;
+}
+
+/** The window's state also changes when the user pauses, which is no return. */
+function onDidFocusWindow(listener: () => void): vscode.Disposable {
+  let wasFocused = vscode.window.state.focused;
+  return vscode.window.onDidChangeWindowState(({ focused }) => {
+    if (focused && !wasFocused) listener();
+    wasFocused = focused;
+  });
 }
 
 /** The last value that was set for each context key. */

@@ -154,14 +154,14 @@ describe('A person who has lost a table @repeatable', function () {
   it('finds a table that was dropped since the last backup, and gets it back in four actions', async () => {
     await workbench.closeEditors();
     await sql('shop', 'CREATE TABLE kept AS TABLE orders; DROP TABLE orders');
-    await workbench.expand(VIEW, /^Missing since/);
+    await workbench.expand(VIEW, /^Find missing objects/);
     const orders = /^orderstable/;
     await workbench.row(VIEW, orders, 180_000);
     await workbench.screenshot('table-missing-row');
     await workbench.inlineAction(VIEW, orders, 'Restore…', page().getByText('missing now'));
     await confirm('orders', /gets 10 rows/, /\s10\srows/);
     await workbench.row(VIEW, 'Nothing is missing', 180_000);
-    await (await workbench.row(VIEW, /^Missing since/)).click();
+    await (await workbench.row(VIEW, /^Find missing objects/)).click();
     await sql('shop', 'TRUNCATE orders; INSERT INTO orders TABLE kept; DROP TABLE kept');
   });
 

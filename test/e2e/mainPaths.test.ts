@@ -102,7 +102,7 @@ describe('A person with the packaged extension @repeatable', function () {
   it('gets a deleted key back in four actions', async () => {
     await workbench.closeEditors();
     await consul.request('DELETE', `/v1/kv/${KEY}`);
-    await workbench.expand(VIEW, /^Missing since/);
+    await workbench.expand(VIEW, /^Find missing objects/);
     await workbench.row(VIEW, /^item-0key · in app\/config/);
     await workbench.screenshotsInThemes('main-missing');
     const restore = page().getByRole('button', { name: 'Restore…', exact: true });
@@ -111,7 +111,7 @@ describe('A person with the packaged extension @repeatable', function () {
     await workbench.answerDialog('Restore prod');
     await workbench.row(VIEW, 'Nothing is missing');
     assert.equal(await readKey(KEY), 'value 0');
-    await (await workbench.row(VIEW, /^Missing since/)).click();
+    await (await workbench.row(VIEW, /^Find missing objects/)).click();
   });
 
   it('opens the backup, a value in it, and the history of a key', async () => {

@@ -36,7 +36,7 @@ export async function startComposeCluster(log: Log): Promise<SampleCluster> {
     env: { COMPOSE_PASSPHRASE: randomBytes(16).toString('hex') },
     hints: [
       {
-        text: 'Get a dropped table back: someone dropped "customers". Below "compose", open "Missing since the last backup", and click "Restore…" in the table’s row. Then click "Restore…" in the plan, and confirm. The newer orders stay.',
+        text: 'Get a dropped table back: someone dropped "customers". Below "compose", open "Find missing objects", and click "Restore…" in the table’s row. Then click "Restore…" in the plan, and confirm. The newer orders stay.',
       },
     ],
     addHistory: (target) =>

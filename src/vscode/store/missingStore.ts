@@ -19,14 +19,25 @@ export type FindLosses = (
   signal: AbortSignal,
 ) => Promise<Losses>;
 
+/** Has neither losses nor an error until the first comparison has ended. */
+export interface MissingState {
+  /** `at`: when the comparison began, in milliseconds since 1970. */
+  losses?: Losses & { at: number };
+  error?: ErrorInfo;
+  isComparing?: boolean;
+}
+
 interface Search {
   backupId: string;
   stop: AbortController;
-  losses?: Losses;
-  error?: ErrorInfo;
+  state: MissingState;
+  isOutdated?: boolean;
 }
 
-/** Compares a cluster with a backup when its row is opened. Nothing repeats that, because it reads the whole cluster. */
+/**
+ * Compares a cluster with a backup when its row is opened, and when the user returns to the open row. No timer repeats
+ * that, because it reads the whole cluster.
+ */
 export class MissingStore extends Observable<ClusterEntry> {
   /** By the cluster's key. */
   readonly #searches = new Map<string, Search>();
@@ -36,20 +47,30 @@ export class MissingStore extends Observable<ClusterEntry> {
     this.subscriptions.push({ dispose: () => this.#searches.forEach(({ stop }) => stop.abort()) });
   }
 
-  /** Has neither losses nor an error until the comparison has ended. */
-  of({ key }: ClusterEntry, backup: StoredBackup): Pick<Search, 'losses' | 'error'> {
+  of({ key }: ClusterEntry, backup: StoredBackup): MissingState {
     const search = this.#searches.get(key);
-    return search?.backupId === backup.id ? search : {};
+    return search?.backupId === backup.id ? search.state : {};
   }
 
-  /** Starts the comparison, unless it has started. */
+  /** Starts the comparison, unless it has started. An outdated result stays in sight meanwhile. */
   open(entry: ClusterEntry, backup: StoredBackup): void {
     const earlier = this.#searches.get(entry.key);
-    if (earlier?.backupId === backup.id) return;
+    if (earlier?.backupId === backup.id && !earlier.isOutdated) return;
     earlier?.stop.abort();
-    const search: Search = { backupId: backup.id, stop: new AbortController() };
+    const state = { ...this.of(entry, backup), isComparing: true };
+    const search: Search = { backupId: backup.id, stop: new AbortController(), state };
     this.#searches.set(entry.key, search);
     void this.#run(entry, backup, search);
+  }
+
+  /** The open rows compare again when they are drawn, which VS Code postpones while their view is hidden. */
+  markOutdated(entries: readonly ClusterEntry[]): void {
+    for (const entry of entries) {
+      const search = this.#searches.get(entry.key);
+      if (search === undefined || search.state.isComparing) continue;
+      search.isOutdated = true;
+      this.changed.fire(entry);
+    }
   }
 
   /** Drops the result. An open row then compares again, and a closed row when it is opened. */
@@ -60,10 +81,11 @@ export class MissingStore extends Observable<ClusterEntry> {
 
   async #run(entry: ClusterEntry, backup: StoredBackup, search: Search): Promise<void> {
     const { signal } = search.stop;
+    const at = Date.now();
     try {
-      search.losses = await this.findLosses(entry, backup, signal);
+      search.state = { losses: { ...(await this.findLosses(entry, backup, signal)), at } };
     } catch (error) {
-      search.error = toErrorInfo(error);
+      search.state = { error: toErrorInfo(error) };
     }
     if (!signal.aborted) this.changed.fire(entry);
   }

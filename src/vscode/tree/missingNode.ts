@@ -3,10 +3,12 @@ import type { MissingObject } from '../../core/contents/missingObjects';
 import { selectorOfId } from '../../core/model/restoreChoices';
 import { applicableEntries } from '../../core/model/sheet';
 import type { Verdict } from '../../core/verdict/verdict';
+import { commands } from '../../ids';
 import { backupTimeText } from '../../sheets/rows/backupTime';
 import { countText } from '../../text/figures';
+import { clockText, dayText, timeText } from '../../text/localTime';
 import type { ClusterEntry } from '../store/clusterStore';
-import type { Losses, MissingStore } from '../store/missingStore';
+import type { Losses, MissingState, MissingStore } from '../store/missingStore';
 import { errorNode, noteNode, type SheetNode } from './nodes';
 
 const MAX_ROWS = 100;
@@ -21,33 +23,49 @@ export function missingNode(
   const canCompare = entry.definition.capabilities.inside?.objectsScope !== undefined;
   if (store === undefined || backup === undefined || !canCompare) return [];
   const id = `missing:${entry.key}`;
-  const title = 'Missing since the last backup';
+  const title = 'Find missing objects';
+  const isUnreachable = () => entry.health.state === 'unreachable';
   const sheet: SheetNode['sheet'] = (now) => {
-    const { losses } = store.of(entry, backup);
+    const losses = isUnreachable() ? undefined : store.of(entry, backup).losses;
+    const made = backupTimeText(backup, backup.created, now);
+    const purpose = `Lists the objects that the backup of ${made} has, and the cluster no longer has.`;
     return {
       title,
-      subtitle: backupTimeText(backup, backup.created, now),
-      icon: 'diff-removed',
+      icon: 'search',
       screenReaderTitle: `${title} of ${entry.config.name}`,
-      words: [losses && lossCountText(losses)],
+      words: [
+        losses ? `${lossCountText(losses)} ${asOfText(losses, now)}` : 'since the last backup',
+      ],
+      notices: [{ tone: 'info', title: purpose }],
     };
   };
   const children = () => {
+    if (isUnreachable()) {
+      // The cluster may come back with other contents.
+      store.forget(entry);
+      return [noteNode(id, 'empty', 'Not known: the cluster can’t be reached')];
+    }
     store.open(entry, backup);
-    return missingRows(entry, backup, id, store);
+    return missingRows(entry, backup, id, store.of(entry, backup));
   };
   return [{ kind: 'missing', id, entry, sheet, children, onCollapse: () => store.forget(entry) }];
 }
 
+const asOfText = ({ at }: { at: number }, now: Date) =>
+  `as of ${dayText(at) === dayText(now) ? clockText(at) : timeText(at, now)}`;
+
 function lossCountText({ objects, unlisted }: Losses): string {
-  if (unlisted.length === 0) return countText(objects.length);
+  if (unlisted.length === 0) return objects.length > 0 ? countText(objects.length) : 'none';
   return objects.length > 0 ? `at least ${countText(objects.length)}` : 'count not known';
 }
 
-function missingRows(entry: ClusterEntry, backup: StoredBackup, id: string, store: MissingStore) {
-  const { losses, error } = store.of(entry, backup);
-  if (error !== undefined) return [errorNode(entry, 'Could not be compared', error, id)];
-  if (losses === undefined) return [noteNode(id, 'loading', 'Comparing…')];
+function missingRows(entry: ClusterEntry, backup: StoredBackup, id: string, state: MissingState) {
+  const { losses, error, isComparing } = state;
+  const comparing = noteNode(id, 'loading', 'Comparing…');
+  if (losses === undefined)
+    return [
+      error && !isComparing ? errorNode(entry, 'Could not be compared', error, id) : comparing,
+    ];
   const { objects, unlisted, hasData } = losses;
   const more = objects.length - MAX_ROWS;
   const rows = applicableEntries([
@@ -55,11 +73,29 @@ function missingRows(entry: ClusterEntry, backup: StoredBackup, id: string, stor
     more > 0 && noteNode(id, 'info', `${countText(more)} more: restore the backup to see all`),
     ...unlisted.slice(0, MAX_ROWS).map((text) => noteNode(id, 'warning', text)),
   ]);
+  // Below the objects, so that no row moves away under the pointer.
   return applicableEntries([
     ...rows,
-    rows.length === 0 && noteNode(id, 'empty', 'Nothing is missing'),
-    hasData && noteNode(id, 'info', 'Files and rows are not compared'),
+    isComparing ? comparing : rows.length === 0 && nothingMissingRow(entry, id, losses),
+    hasData && noteNode(id, 'info', 'Single files and table rows are not checked'),
   ]);
+}
+
+/** A click compares again. */
+function nothingMissingRow(entry: ClusterEntry, parent: string, losses: { at: number }): SheetNode {
+  const row = noteNode(parent, 'empty', 'Nothing is missing');
+  const hint = 'Select this row to compare again.';
+  return {
+    ...row,
+    entry,
+    command: commands.refreshClusters,
+    sheet: (now) => ({
+      ...row.sheet(now),
+      words: [asOfText(losses, now)],
+      notices: [{ tone: 'info', title: hint }],
+      screenReaderHint: hint,
+    }),
+  };
 }
 
 function objectRow(
