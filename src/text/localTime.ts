@@ -27,6 +27,11 @@ export function timeText(time: Time, now = new Date()): string {
   return `${dayText(time, now)} ${clockText(time)}`;
 }
 
+/** `timeText` with the second: "3 May 10:00:05". */
+export function secondText(time: Time, now = new Date()): string {
+  return `${timeText(time, now)}:${twoDigits(new Date(time).getSeconds())}`;
+}
+
 /** The long form of `timeText`, where the second or the zone matters: "3 May 2026 10:00:05 UTC+2". */
 export function fullTimeText(time: Time): string {
   const date = new Date(time);

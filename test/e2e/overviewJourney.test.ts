@@ -40,7 +40,8 @@ describe('A person who opens the overview @repeatable', function () {
   const page = () => workbench.customEditorFrame();
   const lane = (name: string) => page().locator('.lane', { hasText: name });
   const track = () => page().getByRole('listbox', { name: 'Backups of prod' });
-  const activeTab = (text: string) => workbench.page.locator('.tab.active', { hasText: text });
+  const activeTab = (text: string | RegExp) =>
+    workbench.page.locator('.tab.active', { hasText: text });
   const status = () => workbench.page.locator('.statusbar-item[id$="clusterBackup.state"]');
 
   it('sees from the status bar which cluster could be restored, and fixes the other with its button', async () => {
@@ -152,7 +153,7 @@ describe('A person who opens the overview @repeatable', function () {
       'Files Explorer',
       'b.snap',
       'Compare as Backups',
-      activeTab('a.snap ↔ b.snap'),
+      activeTab(/a\.snap \(.*\) ↔ b\.snap/),
     );
     await workbench.page.locator('.multiDiffEditor .view-line').first().waitFor();
   });

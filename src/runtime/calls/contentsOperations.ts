@@ -6,6 +6,7 @@ import { withDatabases } from '../../core/contents/databaseChanges';
 import { pathNotFoundError, unreadableError } from '../../core/contents/errors';
 import { readCurrentTables } from '../../core/operations/currentTables';
 import { readLiveContents } from '../../core/operations/liveContents';
+import { orderToCompare, type State } from '../../core/operations/undo/order';
 import { searchContents, type SearchQuery } from '../../core/search/search';
 import type { BackupScope } from '../../core/model/model';
 import { searchFiles } from '../../core/search/searchFiles';
@@ -35,7 +36,7 @@ import { type WriteBytes, sendBytes } from './sendBytes';
 
 type Session = OpenContents &
   OpenSide &
-  Pick<SnapshotReport, 'tables'> & { liveCluster?: ResolvedCluster };
+  Pick<SnapshotReport, 'tables'> & { liveCluster?: ResolvedCluster; state?: State };
 
 /** `namings`: by the ID of another session. Each object of a comparison needs it. */
 type RegisteredSession = Session & { namings: Map<number, NodeNaming | undefined> };
@@ -103,8 +104,9 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
         raw: true,
       });
       if (damaged === true) return registerSession(opened);
-      const { tables } = await opened.reader.partial();
-      return registerSession({ ...opened, source, decryption, tables });
+      const report = await opened.reader.partial();
+      const state = { report, manifest: opened.stored.backup?.manifest ?? opened.stored.manifest };
+      return registerSession({ ...opened, source, decryption, tables: report.tables, state });
     },
 
     /** Opens a session for the current contents of a cluster. */
@@ -159,6 +161,12 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
     async contentsFindInFiles({ session, text, ...query }: SearchParams, context: RunContext) {
       const contents = sessionContents(session);
       return searchFiles(contents, text, savedQuery(query, contents), context);
+    },
+
+    /** See `orderToCompare`. Returns undefined unless both sessions are of intact backups. */
+    contentsOrder(p: { one: number; other: number }, _: RunContext) {
+      const [one, other] = [sessionOf(p.one).state, sessionOf(p.other).state];
+      return Promise.resolve(one && other && orderToCompare(one, other));
     },
 
     /** Returns the differences between two sessions. */

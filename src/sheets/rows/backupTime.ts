@@ -1,5 +1,5 @@
 import type { Backup } from '../../core/backups/backup';
-import { timeText } from '../../text/localTime';
+import { secondText, timeText } from '../../text/localTime';
 
 /** Sets `sharesMinute` in the backups of one cluster. */
 export function markSharedMinutes<B extends Backup>(backups: B[]): B[] {
@@ -17,6 +17,5 @@ export function backupTimeText(
   time: string | number,
   now?: Date,
 ): string {
-  const seconds = String(new Date(time).getSeconds()).padStart(2, '0');
-  return timeText(time, now) + (sharesMinute ? `:${seconds}` : '');
+  return sharesMinute ? secondText(time, now) : timeText(time, now);
 }

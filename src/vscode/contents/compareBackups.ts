@@ -1,12 +1,13 @@
-import { stat } from 'node:fs/promises';
 import * as vscode from 'vscode';
 import { countByKind, totalDifferences } from '../../core/contents/compare';
 import { DATABASE_KIND } from '../../core/contents/databaseChanges';
+import type { StatePosition } from '../../core/operations/undo/order';
 import { THIS_MACHINE } from '../../runtime/cluster/clusterEntry';
 import { changesText } from '../../sheets/backup';
 import { tablesText } from '../../sheets/databaseChanges';
 import { serverNameOf } from '../../sheets/databases';
 import { notComparedTexts } from '../../sheets/search';
+import { secondText, timeText } from '../../text/localTime';
 import { cacheComparisonTexts, withReadProgress } from '../documents/definitionContent';
 import { type ComparedDocument, registerComparison } from '../documents/comparisonTabs';
 import { editorErrors } from '../editorErrors';
@@ -22,7 +23,6 @@ import {
   openLiveContents,
 } from '../documents/openContents';
 import { pathOnDisk } from '../documents/pathOnDisk';
-import { findBackupByPath } from '../store/findByPath';
 import { readChange, objectDocument } from '../documents/objectDocuments';
 
 /** The maximum number of differences in one comparison. */
@@ -93,22 +93,35 @@ export async function compareFiles(
       next: 'Select exactly two in the Explorer, and right-click one of them.',
     });
   }
-  const timeOf = async (path: string) =>
-    findBackupByPath(services.store, THIS_MACHINE, path)?.backup.created ??
-    (await stat(path)).mtimeMs;
   const first = await openFileContents(services, THIS_MACHINE, one);
   let second: OpenContents | undefined;
   try {
     second = await openFileContents(services, THIS_MACHINE, other, first.decryption);
-    const isOlder = (await timeOf(one)) <= (await timeOf(other));
-    await showDifferences(services, isOlder ? [first, second] : [second, first]);
+    const sessions = { one: first.session, other: second.session };
+    const order = await services.machines.of(first).call('contentsOrder', sessions);
+    const left = { ...first, title: datedName(first.name, order?.positions[0]) };
+    const right = { ...second, title: datedName(second.name, order?.positions[1]) };
+    if (order?.isLater === undefined)
+      void services.ui.info(
+        `It is not known which file is older, so ${first.name} is on the left.`,
+      );
+    await showDifferences(services, order?.isLater ? [right, left] : [left, right]);
   } finally {
     first.close();
     second?.close();
   }
 }
 
-async function showDifferences(services: Services, [before, after]: [OpenContents, OpenContents]) {
+/** `old.snap (5 Jan 17:22:01)`. The name of a listed backup may have its time already. */
+function datedName(name: string, { time, index }: StatePosition = {}): string {
+  if (time === undefined) return index === undefined ? name : `${name} (index ${index})`;
+  return name.includes(timeText(time)) ? name : `${name} (${secondText(time)})`;
+}
+
+/** `title` replaces the name in the tab */
+type Side = OpenContents & { title?: string };
+
+async function showDifferences(services: Services, [before, after]: [Side, Side]) {
   const { machines, ui } = services;
   const request = { before: before.session, after: after.session, limit: MAX_DIFFERENCES };
   // The files of an incremental backup are read only now.
@@ -149,7 +162,7 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
     if (label !== undefined) changes.push([label, left, right]);
   }
   cacheComparisonTexts(texts);
-  const title = `${before.name} ↔ ${after.name}: ${changesText(totalDifferences(countByKind(differences)))}${next === undefined ? '' : ', and more'}`;
+  const title = `${before.title ?? before.name} ↔ ${after.title ?? after.name}: ${changesText(totalDifferences(countByKind(differences)))}${next === undefined ? '' : ', and more'}`;
   await vscode.commands.executeCommand(
     'vscode.changes',
     registerComparison(title, {

@@ -1,8 +1,9 @@
 import { takenAtOf } from '../../backups/policyBackup';
 import type { Manifest } from '../../model/model';
 import type { SnapshotReport } from '../../ports';
+import { defined } from '../../util/defined';
 
-interface State {
+export interface State {
   manifest?: Manifest | undefined;
   report: SnapshotReport;
 }
@@ -14,15 +15,34 @@ interface State {
  * @param hasOwnTime the time in the content is from our clock
  */
 export function isLaterState(one: State, other: State, hasOwnTime: boolean): boolean | undefined {
-  const timeOf = ({ manifest, report }: State) => {
-    if (manifest !== undefined && manifest.origin.kind !== 'adopted') return takenAtOf(manifest);
-    return hasOwnTime ? report.identity.time : undefined;
-  };
+  const timeOf = (state: State) => timeOfState(state, hasOwnTime);
   const raft = raftOrder(one.report, other.report);
   const time = Date.parse(timeOf(one) ?? '') - Date.parse(timeOf(other) ?? '');
   if (raft) return raft > 0;
   if (!Number.isNaN(time)) return time > 0;
   return raft === 0 ? false : undefined;
+}
+
+function timeOfState({ manifest, report }: State, trustsContent: boolean): string | undefined {
+  if (manifest !== undefined && manifest.origin.kind !== 'adopted') return takenAtOf(manifest);
+  return trustsContent ? report.identity.time : undefined;
+}
+
+/** A side of a comparison. */
+export type StatePosition = Pick<SnapshotReport['identity'], 'time' | 'index'>;
+
+/**
+ * Orders two states for a comparison. That changes nothing and shows the positions, so a server's clock may decide,
+ * and so may the index of a snapshot without a time.
+ */
+export function orderToCompare(one: State, other: State) {
+  const positionOf = (state: State): StatePosition =>
+    defined({ time: timeOfState(state, true), index: state.report.identity.index });
+  const positions = [positionOf(one), positionOf(other)] as const;
+  const byIndex = (positions[0].index ?? NaN) - (positions[1].index ?? NaN);
+  const isLater =
+    isLaterState(one, other, true) ?? (Number.isNaN(byIndex) ? undefined : byIndex > 0);
+  return { isLater, positions };
 }
 
 /** Compares the positions of two snapshots in the log of one Raft cluster. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { errorTable } from '../../../../../src/core/errors';
-import { isLaterState } from '../../../../../src/core/operations/undo/order';
+import { isLaterState, orderToCompare } from '../../../../../src/core/operations/undo/order';
 import { undoerOf } from '../../../../../src/core/operations/undo/planUndo';
 import type { Undoer } from '../../../../../src/core/ports';
 import {
@@ -134,6 +134,16 @@ describe('an undo', () => {
     assert.equal(isLater({ manifest, report: report('b', 2, 9, '11:00') }), true);
     assert.equal(isLater({ manifest: imported, report: report('b', 4, 60, '13:00') }), undefined);
     assert.equal(isLaterState(one, { report: report('b', 4, 60, '13:00') }, true), false);
+
+    // A comparison also goes by a server's clock, and then by the index.
+    const file = (identity: object) => ({ report: { ...first.report, identity } });
+    const [early, late] = [{ time: '2026-01-01T11:00:00Z' }, { time: '2026-01-01T12:00:00Z' }];
+    assert.deepEqual(orderToCompare(file(late), file(early)), {
+      isLater: true,
+      positions: [late, early],
+    });
+    assert.equal(orderToCompare(file({ index: 9 }), file({ index: 7 })).isLater, true);
+    assert.equal(orderToCompare(file({}), file(early)).isLater, undefined);
 
     assert.equal((await cluster.plan([backups[1], backups[0]])).swapped, true);
     second.manifest = imported;
