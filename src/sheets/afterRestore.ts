@@ -3,7 +3,14 @@ import type { RestoreResult } from '../core/operations/restore/preparedRestore';
 import { type AnyRestorePlan, isHostedPlan } from '../core/model/plan';
 import { type Notice } from '../core/model/sheet';
 import { shellWord } from '../text/escape';
-import { attentionText, exceptionText, problemNotice, shortfallTitle } from './restoreOutcome';
+import {
+  attentionText,
+  exceptionText,
+  problemNotice,
+  shortfallTitle,
+  sourceAndTargetText,
+  targetEnvironmentOf,
+} from './restoreOutcome';
 
 const command = (...words: string[]): AdvicePart => ({
   text: ['cluster-backup', ...words].map(shellWord).join(' '),
@@ -31,10 +38,7 @@ export function goBackAdvice(plan: AnyRestorePlan, safetyBackup: string): Advice
 
 /** Without `--on`, the backup would be of the default environment, which pauses it and can replace its backups. */
 function backupCommand(plan: AnyRestorePlan): AdvicePart {
-  const questions = plan.items.flatMap((line) => line.questions ?? []);
-  const environment = isHostedPlan(plan)
-    ? plan.safetyGroup
-    : questions.find(({ answer }) => answer === 'target')?.value;
+  const environment = targetEnvironmentOf(plan);
   const target = environment === undefined ? [] : ['--on', environment];
   return command('backup', plan.cluster, ...target);
 }
@@ -61,7 +65,7 @@ export function restoredNotice(
   );
   if (problem) return { ...problem, title: `${problem.title}.`, ...step };
   const id = isHostedPlan(plan) ? undefined : plan.backupId;
-  const source = id === undefined ? plan.source : `backup ${id}`;
+  const source = sourceAndTargetText(plan, id === undefined ? plan.source : `backup ${id}`);
   if (shortfalls.length > 0) {
     const title = `${shortfallTitle(`"${cluster}"`, shortfalls)} from ${source}.`;
     return { tone: 'warning', title, ...step };

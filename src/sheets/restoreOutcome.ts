@@ -2,7 +2,7 @@
 import type { ChangeResult, ItemSelector } from '../core/model/model';
 import type { RestoreResult, Shortfall } from '../core/operations/restore/preparedRestore';
 import { hasPath } from '../core/model/changeGuards';
-import type { AnyPlan, PlanLine } from '../core/model/plan';
+import { type AnyPlan, isHostedPlan, type PlanLine } from '../core/model/plan';
 import { chosenWith, countActions, isActiveChange } from '../core/model/restoreChoices';
 import { rowNounOf } from '../core/model/tableNouns';
 import type { Notice } from '../core/model/sheet';
@@ -59,6 +59,19 @@ export function exceptionText(plan: AnyPlan, maxLength = Infinity): string {
   return `, except for ${names.length > maxLength ? counted(ids.length, 'object') : names}`;
 }
 
+/** Returns the environment that a restore writes to, if the cluster has environments. */
+export function targetEnvironmentOf(plan: AnyPlan): string | undefined {
+  if (isHostedPlan(plan)) return plan.safetyGroup;
+  const questions = plan.items.flatMap((line) => line.questions ?? []);
+  return questions.find(({ answer }) => answer === 'target')?.value;
+}
+
+/** `nightly into the environment staging`. */
+export function sourceAndTargetText(plan: AnyPlan, source: string): string {
+  const environment = targetEnvironmentOf(plan);
+  return environment === undefined ? source : `${source} into the environment ${environment}`;
+}
+
 /** `"prod" was not restored completely`. It is followed by the source. */
 export function shortfallTitle(cluster: string, shortfalls: readonly Shortfall[]): string {
   return shortfalls.every(({ cause }) => cause === 'notCompared')
@@ -110,8 +123,9 @@ export function restoredMessage(
   const problem = problemNotice(plan, results);
   if (problem) return { text: `${problem.title}.`, isPartial: true };
   const cluster = withServer(`"${plan.cluster}"`, on);
+  const source = sourceAndTargetText(plan, backup);
   if (shortfalls !== undefined && unplannedShortfalls(shortfalls).length > 0)
-    return { text: `${shortfallTitle(cluster, shortfalls)} from ${backup}.`, isPartial: true };
+    return { text: `${shortfallTitle(cluster, shortfalls)} from ${source}.`, isPartial: true };
   const { create, update, delete: deleted, conflict, cannot } = countActions(plan.changes ?? []);
   const isSelection = only.length > 0 || plan.changes?.some(({ chosen }) => !chosen) === true;
   const part =
@@ -125,7 +139,7 @@ export function restoredMessage(
     .every(({ action, destructive }) => action === 'create' && !destructive);
   const final = canRevert || hasOnlyCreated ? '' : "; this can't be reverted";
   return {
-    text: `Restored ${part}${cluster} from ${backup}${rest || deletions}${final}.`,
+    text: `Restored ${part}${cluster} from ${source}${rest || deletions}${final}.`,
     isPartial: rest !== '',
   };
 }

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { restoredNotice } from '../../../src/sheets/afterRestore';
+import { restoredMessage } from '../../../src/sheets/restoreOutcome';
 import { platformBackupsOf } from '../../../src/core/backups/platformBackups';
 import { newestRestorable } from '../../../src/core/backups/restorable';
 import type { HostedRestorePlan } from '../../../src/core/model/plan';
@@ -78,7 +80,13 @@ describe('Upsun: a restore', function () {
     const planned = await plan(manual('main'), answers);
     const replaces = planned.items.find(({ code }) => code === 'upsun.replaces');
     assert.match(replaces?.title ?? '', /All data of staging .*by a backup of main/);
+    assert.match(replaces?.detail ?? '', /^All data that staging has now is lost, however old/);
     await carryOut(planned);
+    for (const text of [
+      restoredNotice(planned, { checks: [] }, undefined).title,
+      restoredMessage(planned, 'nightly', true).text,
+    ])
+      assert.match(text, /^Restored .* into the environment staging\.$/);
     assert.deepEqual(restores(), [
       { environment_name: 'staging', restore_code: false, resources: { init: 'minimum' } },
     ]);

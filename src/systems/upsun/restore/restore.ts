@@ -150,10 +150,14 @@ function replacedLine(
   const { group: sourceId = id } = backup;
   const replaced = withCode ? 'data and deployed code' : 'data';
   const other = id === sourceId ? '' : ` by a backup of ${sourceId}`;
+  const loss =
+    id === sourceId
+      ? `Data written since ${backupLabel(backup)} is lost.`
+      : `All data that ${id} has now is lost, however old it is.`;
   return warning(
     'upsun.replaces',
     `All ${replaced} of ${id} (${type ?? 'type unknown'}) are replaced${other}`,
-    `Data written since ${backupLabel(backup)} is lost. The site does not respond until it is deployed again.`,
+    `${loss} The site does not respond until it is deployed again.`,
     { destructive: true },
   );
 }
@@ -285,7 +289,7 @@ export async function restoreUpsunBackup(
   const href = backup._links['#restore'];
   const path = `${api.environment(sourceId)}${encodePath('backups', backup.id)}/restore`;
   await runActivity(api, context, {
-    subject: `the restore of ${backup.id} to ${id}`,
+    subject: `the restore to ${id}`,
     path: href === undefined ? path : api.path(href),
     body: restoreBody({ ...target, id }, answers),
     type: RESTORE_ACTIVITY,

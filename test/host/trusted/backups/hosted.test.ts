@@ -442,7 +442,11 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       assert.deepEqual([plan.choices, plan.safetyBackup], [choices, false]);
       assert.equal(page()?.outcome?.kind, 'done');
       assert.ok(
-        ui.told.join().includes(`Restored "shop" from ${name}. [Show Result] [Revert Restore…]`),
+        ui.told
+          .join()
+          .includes(
+            `Restored "shop" from ${name} into the environment feature/x. [Show Result] [Revert Restore…]`,
+          ),
       );
       await until('another look at the list', () => ran('listHosted').length > 0);
     });
