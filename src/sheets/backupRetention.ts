@@ -5,7 +5,8 @@ import { forecastBackupFolder } from '../core/retention/forecastBackupFolder';
 import { type Section, applicableEntries } from '../core/model/sheet';
 import { capitalised, counted } from '../text/figures';
 import { dayText } from '../text/localTime';
-import { keepManualText, SCHEDULE_NAMES, schedulesText } from './retention';
+import { keepManualText, schedulesText } from './retention';
+import { SCHEDULE_NAMES } from '../core/time/dateText';
 import { newestRestorable } from '../core/backups/restorable';
 
 const DAY_MS = 86_400_000;

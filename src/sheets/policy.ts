@@ -130,7 +130,7 @@ function savedNotice(shown: ShownPolicy): Notice | undefined {
     title,
     text: runs.server
       ? `Backups are made only once ${runs.server} runs the schedules.`
-      : 'Backups are made only while VS Code or an agent runs the schedules.',
+      : 'Backups are made only while the schedules run in the background, or in VS Code.',
     actions: applicableEntries([{ ...agent, primary: true }, next && { ...next, primary: false }]),
   };
 }

@@ -4,7 +4,7 @@ import { locationText } from '../core/copies/copyAddress';
 import { forecastCopies } from '../core/policy/copyForecast';
 import { deletedOnSaving, prunableIds } from '../core/policy/effectivePolicy';
 import { forecastBackupFolder, storageDuringPeriod } from '../core/retention/forecastBackupFolder';
-import { backupDueOf } from '../core/schedule/backupDue';
+import { pendingBackupOf } from '../core/schedule/backupDue';
 import { applicableEntries, type Fact, type Section, type Table } from '../core/model/sheet';
 import { pageText } from '../text/escape';
 import { capitalised, ageText, bytesText, copiesText, counted } from '../text/figures';
@@ -35,7 +35,7 @@ export function forecastPolicy(
   const storages = prunedStorages(modes, policy);
   const backups = backupsIn(storages[0], all);
   const decided = decideInStorages(storages, all, from, shown.runTimes);
-  const due = policy && backupDueOf(policy, key, backups, from);
+  const due = policy && pendingBackupOf(policy, key, backups, from, shown.lastScheduled);
   return {
     policy,
     due,
@@ -46,12 +46,13 @@ export function forecastPolicy(
 }
 
 function forecastStorage(
-  { backups = [], copies = [], key = '' }: ShownPolicy,
+  { backups = [], copies = [], key = '', lastScheduled }: ShownPolicy,
   policy: EditedPolicy,
   range: { from: Date; until: Date; name: string },
 ) {
   const { backups: all, size } = forecastBackupFolder(policy, backups, range.from, range.until, {
     key,
+    lastScheduled,
   });
   const { highest } = storageDuringPeriod(all, range);
   // The forecast starts with the backup that is due, which does not exist yet.
@@ -88,7 +89,7 @@ export function forecastSection(
   const stopped = pruned.ids.size > 0 && pruned.stopped;
   const title = shown.runs?.here
     ? 'This editor runs the schedules while it is open.'
-    : 'VS Code or an agent must run the schedules.';
+    : 'The schedules must run in the background, or in VS Code.';
   return {
     id: 'now',
     title: changed ? 'With the change, from now on' : 'From now on',

@@ -1,4 +1,6 @@
 import { labelText } from '../core/backups/safetyName';
+import { locationText } from '../core/copies/copyAddress';
+import type { ExpiringCopies } from '../core/operations/copy/expiringCopies';
 import type { PruneItem, PrunePlan, PruneResult } from '../core/operations/prune/prune';
 import { applicableEntries, type Table } from '../core/model/sheet';
 import { bytesText, counted } from '../text/figures';
@@ -79,6 +81,21 @@ export function pruneTable({ cluster, at, items }: PrunePlan, timeText: TimeForm
       ],
     })),
   } satisfies Table;
+}
+
+/** `3 copies at /mnt/backups are deleted too`, for each location. */
+export function expiringCopiesTexts(expiring: readonly ExpiringCopies[]): string[] {
+  return expiring.map(({ to, ids: { length }, hasLock }) => {
+    const verb = length === 1 ? 'is' : 'are';
+    const lock = hasLock ? ', as soon as no lock prevents that' : '';
+    return `${counted(length, 'copy', 'copies')} at ${locationText(to)} ${verb} deleted too${lock}`;
+  });
+}
+
+/** `3 copies are deleted too.` A dialog has no room for the locations. */
+export function expiringCopiesSummary(expiring: readonly ExpiringCopies[]): string | undefined {
+  const { length } = expiring.flatMap(({ ids }) => ids);
+  return length === 0 ? undefined : `${counted(length, 'copy is', 'copies are')} deleted too.`;
 }
 
 /** Describes what a prune has done. */

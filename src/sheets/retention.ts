@@ -5,7 +5,7 @@ import { applicableEntries, type Cell, type Table } from '../core/model/sheet';
 import { capitalised, counted, spanText } from '../text/figures';
 import { timeText } from '../text/localTime';
 import type { RetentionPolicy, RetentionSettings } from '../core/ports';
-import { durationText } from '../core/time/dateText';
+import { durationText, SCHEDULE_NAMES } from '../core/time/dateText';
 import { KEEP_REASON_LABELS } from './keepReasons';
 
 type Backups = readonly ForecastBackup[];
@@ -15,14 +15,6 @@ export const dayText = (date: Date) => date.toISOString().slice(0, 10);
 
 const ageAt = (made: Date, at: Date) =>
   `${spanText(Math.max(0, at.getTime() - made.getTime()) / 1000)} old`;
-
-export const SCHEDULE_NAMES: Readonly<Record<string, string>> = {
-  '1h': 'hourly',
-  '1d': 'daily',
-  '1w': 'weekly',
-  '1M': 'monthly',
-  '1y': 'yearly',
-};
 
 /** `7 daily, 4 weekly, 6 made every 2 hours`. */
 export function schedulesText(schedules: RetentionPolicy['schedules']): string {

@@ -1,4 +1,4 @@
-import type { OtherClusterCopy, RunTimes } from '../ports/backupFolder';
+import type { LastScheduled, OtherClusterCopy, RunTimes } from '../ports/backupFolder';
 import type { ScheduleRecord } from '../model/scheduleRecord';
 
 /** What was seen of a cluster besides its backups. What is absent is not known, and never counts against a verdict. */
@@ -6,6 +6,8 @@ export interface Observations {
   /** The processes that have run the cluster's schedules, newest first. */
   runners?: Runner[] | undefined;
   scheduleRecord?: ScheduleRecord | undefined;
+  /** The last scheduled time that needs no further backup. */
+  lastScheduled?: LastScheduled | undefined;
   /** Set if the newest restorable backup names the keys that the cluster had. */
   keys?: BackupKeys | undefined;
   /** `ClusterStatus.existing` of the last health check, unless the newest restorable backup is more recent. */

@@ -48,6 +48,7 @@ export const snapshotPlanCodes = {
 
 export const policyPlanCodes = {
   lines: {
+    copiesGo: 'Saving the policy also deletes copies at a location.',
     goes: 'Saving the policy deletes backups.',
     goesLater: 'Backups will be deleted once pruning continues.',
     goesUnknown: 'It is not known which backups will be deleted.',

@@ -77,11 +77,7 @@ export async function scheduledBackup(
         );
         return undefined;
       }
-      // If no usable backup is left, make another one even for a time that already had its backup.
-      if (
-        backups.some(isUsableAndComplete) &&
-        wasBackedUp(await deps.backupFolder.readLastScheduled(deps.name), since, now)
-      ) {
+      if (wasBackedUp(await deps.backupFolder.readLastScheduled(deps.name), backups, since, now)) {
         context.log.debug(
           `Cluster "${deps.name}": the backup for ${run.since} was made and has been deleted since.`,
         );
@@ -183,9 +179,6 @@ function findStartedSince(
     ({ scheduled, failed, created }) => scheduled && !failed && created >= since && created <= now,
   );
 }
-
-const isUsableAndComplete = ({ missing, failed, check, incomplete }: PolicyBackup) =>
-  !missing && !failed && check !== 'damaged' && incomplete === undefined;
 
 /** Only logs a failure. At worst it costs one extra backup, and only if this one is deleted. */
 async function recordScheduledTime(

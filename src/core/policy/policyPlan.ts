@@ -17,6 +17,8 @@ export interface PolicyPlan {
   /** The text of the configuration before and after the change. */
   before: string;
   after: string;
+  /** What applies to the cluster afterwards. */
+  policy: EditedPolicy;
   items: PlanLine[];
   /** The IDs of the backups that saving deletes. */
   goes: string[];
@@ -85,5 +87,5 @@ export function planPolicy(
     const title = 'No schedule: backups are not made automatically.';
     items.push(info('policy.noSchedule', title));
   }
-  return { before: text, after, items, goes };
+  return { before: text, after, policy, items, goes };
 }

@@ -10,7 +10,8 @@ import { decideRetention, possibleStop } from '../retention/decide';
 import { formatIntervalText } from '../time/interval';
 import { isVerificationOverdue } from '../schedule/verificationDue';
 import { CHECK_RUNNER } from '../schedule/scheduleRunner';
-import { type BackupDue, backupDueOf } from '../schedule/backupDue';
+import type { LastScheduled } from '../ports/backupFolder';
+import { type BackupDue, pendingBackupOf } from '../schedule/backupDue';
 import { flawsText } from '../backups/halfRestored';
 import { overdueCopies } from './copyDue';
 import { rehearsalState } from './rehearsalDue';
@@ -34,7 +35,7 @@ export interface PolicyStatus {
   lines: PolicyStatusLine[];
   /** When the newest complete, restorable backup was made, in milliseconds since 1970. */
   newest?: number;
-  /** When the next backup is scheduled. */
+  /** When the next backup is scheduled. It has passed if that backup is due now. */
   next?: number;
 }
 
@@ -46,6 +47,7 @@ export interface LastRun {
   running?: boolean;
   /** Backups that were made and then deleted. Their scheduled times were not missed. */
   deleted?: readonly PolicyBackup[];
+  lastScheduled?: LastScheduled | undefined;
 }
 
 /**
@@ -65,7 +67,13 @@ export function policyStatusOf(
 ): PolicyStatus {
   if (policy === undefined) return { state: 'none', lines: [] };
   const past = backups.filter(({ created }) => created <= now.getTime()).sort(newerFirst);
-  const due = backupDueOf(policy, key, [...past, ...(run.deleted ?? [])], now);
+  const due = pendingBackupOf(
+    policy,
+    key,
+    [...past, ...(run.deleted ?? [])],
+    now,
+    run.lastScheduled,
+  );
   const verified = lastSuccessOf(policy, past, now);
   const lines = [
     ...runLines(due, past, verified, run),
@@ -82,7 +90,7 @@ export function policyStatusOf(
     lines,
     ...defined({
       newest: verified?.undated ? undefined : verified?.created,
-      next: due?.next.getTime(),
+      next: (due?.due ? due.since : due?.next)?.getTime(),
     }),
   };
 }

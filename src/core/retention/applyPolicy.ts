@@ -1,9 +1,16 @@
 import type { FolderRetention } from '../config/policy';
-import type { DateFormatter } from '../time/dateText';
+import { type DateFormatter, scheduledBackupNoun } from '../time/dateText';
 import { alwaysKeptBackups, LAST_OF_PLACE } from './alwaysKept';
 import { byKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
-import { applySchedule, dropReasonOf, type SplitReason, validSchedules } from './scheduleRule';
+import {
+  applySchedule,
+  dropReasonOf,
+  keptCountText,
+  overTotalText,
+  type SplitReason,
+  validSchedules,
+} from './scheduleRule';
 import { isDatedBy, isUsable, type PolicyBackup } from '../backups/policyBackup';
 import { limitsManualBackups, type ManualEnd, manualTerms } from './manualRule';
 
@@ -64,7 +71,7 @@ export function applyPolicy(
     isSafetyFirst,
   )) {
     backup.keepReasons = [];
-    backup.deleteReasons = [['', `limit of ${maxBackups} backups in total`]];
+    backup.deleteReasons = [['', overTotalText(maxBackups)]];
   }
 }
 
@@ -89,10 +96,11 @@ function applySchedules(
   for (const schedule of valid) {
     const { interval, count, parsedInterval } = schedule;
     const { kept, dropped } = applySchedule(backups, schedule, timeZone);
-    kept.forEach((backup, at) => {
+    const noun = scheduledBackupNoun(parsedInterval);
+    for (const backup of kept) {
       const which = dates.interval(backup.created, parsedInterval);
-      keep(backup, interval, `newest of ${which} (${interval}, ${kept.length - at} of ${count})`);
-    });
+      keep(backup, interval, `the ${noun} of ${which} ${keptCountText(count)}`);
+    }
     for (const { backup, cause } of dropped)
       backup.deleteReasons.push(dropReasonOf(schedule, cause));
   }

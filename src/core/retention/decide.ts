@@ -17,7 +17,7 @@ export interface RetentionDecision extends ManualEnd {
    * if it is set aside; `guard` if a guard stops its deletion; `unready` while its platform works on it.
    */
   keptBy: readonly string[];
-  /** The reason as text, for a row: "newest of its day (1d, 3rd of 7), …" or "6 newer of 1h". */
+  /** The reason as text, for a row: "the policy keeps only 7 daily backups". */
   why: string;
 }
 

@@ -1,5 +1,6 @@
 import { scheduledTimesFor, type ScheduleSettings } from '../schedule/scheduledTimes';
-import { backupDueOf } from '../schedule/backupDue';
+import type { LastScheduled } from '../ports/backupFolder';
+import { pendingBackupOf } from '../schedule/backupDue';
 import { computeLifetimes, type ForecastBackup, type ForecastPeriod } from './lifetimes';
 
 import type { FolderRetention } from '../config/policy';
@@ -37,6 +38,14 @@ export interface BackupFolderForecast {
   size: SizeEstimate;
 }
 
+interface ForecastOptions {
+  /** These two are as in `pendingBackupOf`. */
+  key?: string;
+  lastScheduled?: LastScheduled | undefined;
+  /** Overrides the policy's retention. */
+  keep?: FolderRetention | undefined;
+}
+
 /**
  * Forecasts a cluster's backups in a backup folder: what `decideRetention` would keep if it ran after every backup. It
  * assumes that each scheduled backup is made on time and verified as intact, that no manual ones are made, and so that
@@ -44,18 +53,17 @@ export interface BackupFolderForecast {
  *
  * @param backups in any order; those that are deleted immediately get `now` as their `until`
  * @param until the end of the forecast
- * @param options `key` is for the jitter, see `backupDueOf`; `keep` overrides the policy's retention
  */
 export function forecastBackupFolder(
   policy: FolderRetention & ScheduleSettings,
   backups: readonly PolicyBackup[],
   now: Date,
   until: Date,
-  { key = '', keep = policy }: { key?: string; keep?: FolderRetention | undefined } = {},
+  { keep = policy, ...schedule }: ForecastOptions = {},
 ): BackupFolderForecast {
   const size = estimateBackupSize(backups);
   const span: ForecastPeriod = { from: now.getTime(), until: until.getTime() };
-  const future = futureBackupTimes(policy, backups, { key, now, until });
+  const future = futureBackupTimes(policy, backups, { ...schedule, now, until });
   const isCounted = (backup: PolicyBackup) =>
     isUsable(backup) && !backup.undated && exemptionOf(keep, backup) === undefined;
   const counted = [
@@ -169,11 +177,12 @@ interface FutureBackup {
 function futureBackupTimes(
   policy: FolderRetention & ScheduleSettings,
   backups: readonly PolicyBackup[],
-  { key, now, until }: { key: string; now: Date; until: Date },
+  { key = '', lastScheduled, now, until }: ForecastOptions & { now: Date; until: Date },
 ): FutureBackup[] {
   const scheduledTimes = scheduledTimesFor(policy, key);
   if (scheduledTimes === undefined) return [];
-  const times = backupDueOf(policy, key, backups, now)?.due === true ? [now.getTime()] : [];
+  const isDue = pendingBackupOf(policy, key, backups, now, lastScheduled)?.due === true;
+  const times = isDue ? [now.getTime()] : [];
   for (
     let at = scheduledTimes.after(now.getTime());
     at <= until.getTime();

@@ -4,7 +4,7 @@ import { lastRestored } from './guards';
 import type { StorageKind } from '../time/interval';
 import { byKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
-import { applySchedule, dropReasonOf, validSchedules } from './scheduleRule';
+import { applySchedule, dropReasonOf, overTotalText, validSchedules } from './scheduleRule';
 import { isCompleteBackup, type PolicyBackup } from '../backups/policyBackup';
 import type { RetentionPolicy } from '../ports';
 import { LAST_OF_PLACE } from './alwaysKept';
@@ -182,7 +182,7 @@ function applyMaxBackups(
   from: number,
   isSafetyFirst: boolean,
 ): void {
-  const why = `limit of ${max} backups in total`;
+  const why = overTotalText(max);
   let live: Lifetime[] = [];
   backups.forEach((backup, index) => {
     if (backup.pinned !== true) live.push(backup);

@@ -4,6 +4,8 @@ import type { FolderRetention } from '../config/policy';
 import { durationText } from '../time/dateText';
 import { addInterval, parseInterval } from '../time/interval';
 import { byKind } from './kinds';
+import { KEEPS_ONLY, keptCountText } from './scheduleRule';
+import { counted } from '../../text/figures';
 
 // The one rule for backups that no schedule made. `applyPolicy` uses it for what is kept now, and `computeLifetimes`
 // for how long.
@@ -91,9 +93,11 @@ function termByCount(
   const endsAt = rivals[at + count]?.created;
   return {
     ...(endsAt === undefined ? { endsAfter: count - newer } : { endsAt }),
-    whyKept: `${kind} (${newer + 1} of ${count})`,
+    whyKept: `${kind} ${keptCountText(count)}`,
     whyDeleted:
-      count === 0 ? `backups ${kind} are not kept` : `limit of ${count} for backups ${kind}`,
+      count === 0
+        ? `backups ${kind} are not kept`
+        : `${KEEPS_ONLY}${counted(count, 'backup')} ${kind}`,
   };
 }
 

@@ -1,6 +1,7 @@
 import type { PolicyBackup } from '../backups/policyBackup';
 import { bucketOf, type Interval, parseInterval, type StorageKind } from '../time/interval';
-import { durationText } from '../time/dateText';
+import { durationText, scheduledBackupNoun } from '../time/dateText';
+import { counted } from '../../text/figures';
 import type { RetentionPolicy, RetentionSchedule } from '../ports';
 
 // The one rule for a backup among others of its kind. `applyPolicy` uses it for what is kept now, and `computeLifetimes`
@@ -69,14 +70,23 @@ export function applySchedule<T extends Pick<PolicyBackup, 'created' | 'incomple
 /** A reason in two parts. The first is shown only once if consecutive schedules share it. */
 export type SplitReason = readonly [beginning: string, rest: string];
 
+export const KEEPS_ONLY = 'the policy keeps only ';
+
+export const overTotalText = (max: number) => `${KEEPS_ONLY}${counted(max, 'backup')} in total`;
+
+/** `(the last 7 are kept)`. */
+export const keptCountText = (count: number) =>
+  count === 1 ? '(only the last is kept)' : `(the last ${count} are kept)`;
+
 /** Says why a schedule no longer keeps a backup. */
 export function dropReasonOf(
-  { interval, count, parsedInterval }: ValidSchedule,
+  { count, parsedInterval }: ValidSchedule,
   cause: Dropped<unknown>['cause'],
 ): SplitReason {
-  if (cause === 'overCount') return ['', `limit of ${count} for ${interval}`];
-  const rest = `${durationText(parsedInterval)} (${interval})`;
+  if (cause === 'overCount')
+    return [KEEPS_ONLY, counted(count, scheduledBackupNoun(parsedInterval))];
+  const rest = durationText(parsedInterval);
   return cause === 'replaced'
-    ? ['a newer backup in the same ', rest]
-    : ['incomplete, and a complete backup in the same ', rest];
+    ? ['there is a newer backup of the same ', rest]
+    : ['it is incomplete, and there is a complete backup of the same ', rest];
 }

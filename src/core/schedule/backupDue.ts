@@ -58,6 +58,19 @@ export function backupDueOf(
   };
 }
 
+/** Like `backupDueOf`, but nothing is due if the agent would skip it. @param last see `wasBackedUp` */
+export function pendingBackupOf(
+  settings: ScheduleSettings,
+  key: string,
+  backups: readonly PolicyBackup[],
+  now: Date,
+  last: LastScheduled | undefined,
+): BackupDue | undefined {
+  const due = backupDueOf(settings, key, backups, now);
+  const isDone = due && wasBackedUp(last, backups, due.since.getTime(), now.getTime());
+  return isDone ? { ...due, due: false } : due;
+}
+
 /** Backups with a future date were made with a wrong clock, and are ignored. */
 export function newestScheduled(backups: readonly DatedBackup[], now: number): number | undefined {
   let newest: number | undefined;
@@ -87,10 +100,19 @@ const MAX_CLOCK_SETBACK_MS = 3_600_000;
 
 /**
  * Whether a scheduled time already got its backup, even one that was deleted since. Only the last such time is known: a
- * clock that is set back by a day must not cause a day without backups.
+ * clock that is set back by a day must not cause a day without backups. If no usable backup is left, the time needs another.
  *
  * @param last the stored record, possibly from before a restart
  */
-export function wasBackedUp(last: LastScheduled | undefined, since: number, now: number): boolean {
-  return last?.moment === since && last.at - now <= MAX_CLOCK_SETBACK_MS;
+export function wasBackedUp(
+  last: LastScheduled | undefined,
+  backups: readonly PolicyBackup[],
+  since: number,
+  now: number,
+): boolean {
+  const isRecorded = last?.moment === since && last.at - now <= MAX_CLOCK_SETBACK_MS;
+  return isRecorded && backups.some(isUsableAndComplete);
 }
+
+const isUsableAndComplete = ({ missing, failed, check, incomplete }: PolicyBackup) =>
+  !missing && !failed && check !== 'damaged' && incomplete === undefined;

@@ -68,6 +68,19 @@ export function durationText({ number, unit }: Interval): string {
   return number === 1 ? UNIT_NAMES[unit] : `${number} ${UNIT_NAMES[unit]}s`;
 }
 
+export const SCHEDULE_NAMES: Readonly<Record<string, string>> = {
+  '1h': 'hourly',
+  '1d': 'daily',
+  '1w': 'weekly',
+  '1M': 'monthly',
+  '1y': 'yearly',
+};
+
+/** `daily backup`, `2-week backup`. */
+export function scheduledBackupNoun({ number, unit }: Interval): string {
+  return `${SCHEDULE_NAMES[`${number}${unit}`] ?? `${number}-${UNIT_NAMES[unit]}`} backup`;
+}
+
 function rangeText(first: Date, months: number, format: (date: Date) => string): string {
   const last = new Date(first);
   last.setUTCMonth(last.getUTCMonth() + months, 1);

@@ -26,7 +26,7 @@ interface CopyParams
   extends
     ActivityParams,
     BackupFolderLocation,
-    Pick<CopyDependencies, 'targets' | 'policy' | 'skipsPruning' | 'onReport'> {
+    Pick<CopyDependencies, 'targets' | 'policy' | 'prunesOnly' | 'onReport'> {
   encryption: CopyEncryption;
   /** A policy started the operation. */
   scheduled?: boolean | undefined;

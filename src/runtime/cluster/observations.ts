@@ -3,6 +3,7 @@ import { readOtherCluster, readTakeover } from '../../backupFolder/clusterRecord
 import { hasPlainCopiesMark } from '../../backupFolder/copies/plainCopiesMark';
 import { locationsOf, writableLocations } from '../../core/copies/copyAddress';
 import { hasPlainCopyAt } from '../../core/copies/encryptedCopies';
+import { readLastScheduled } from '../../backupFolder/lastSchedule';
 import { type LastStatus, readLastStatus, writeLastStatus } from '../../backupFolder/lastStatus';
 import { withFileTimeout } from '../../host/fs/smallFile';
 import { readRunners } from '../../backupFolder/runners';
@@ -60,6 +61,8 @@ export async function readObservations(
     runners,
     scheduleRecord:
       cluster.policy && (await readScheduleRecord(userFolders(process.env).state, cluster)),
+    lastScheduled:
+      cluster.policy?.schedules && (await readLastScheduled(folder).catch(() => undefined)),
     keys,
     otherCluster,
     awaitsRestore,

@@ -6,7 +6,7 @@ import type { Sheet } from '../../core/model/sheet';
 import type { PolicyBackup } from '../../core/backups/policyBackup';
 import type { ShownProblem } from './shownProblem';
 import type { BackupModeInfo, RetentionSettings } from '../../core/ports';
-import type { RunTimes } from '../../core/ports/backupFolder';
+import type { LastScheduled, RunTimes } from '../../core/ports/backupFolder';
 
 export interface NamedBackup extends PolicyBackup {
   label?: string;
@@ -64,6 +64,7 @@ export interface ShownPolicy {
   backups?: NamedBackup[];
   /** See `Observations.runTimes`. */
   runTimes?: RunTimes;
+  lastScheduled?: LastScheduled;
   /** Whether this editor or an agent runs the schedules, and the last scheduled run in the activity log. */
   runs?: {
     here: boolean;

@@ -250,9 +250,10 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       listings.assertResponsive(backupFolder);
       const encryption = await copyEncryptionOf(config, resolveWithSecrets);
       const targets = policy?.copies?.filter((copy) => copy.to === to) ?? [];
-      const skipsPruning = cluster.problem !== undefined;
+      // The retention may be outdated.
+      const prunesOnly = cluster.problem === undefined ? undefined : [];
       const reports = await operations.copyBackups(
-        { backupFolder, cluster: name, targets, policy, encryption, skipsPruning, scheduled: true },
+        { backupFolder, cluster: name, targets, policy, encryption, prunesOnly, scheduled: true },
         context(signal, reportProgress),
       );
       const error = reports?.find((report) => report.error !== undefined)?.error;

@@ -1,5 +1,6 @@
 import { locationText } from '../../core/copies/copyAddress';
 import { defectTexts } from '../../core/operations/copy/copyText';
+import type { CopyDependencies } from '../../core/operations/copy/copyTypes';
 import { counted, listText } from '../../text/figures';
 import { copiedText, copyTargets } from '../store/copyLocations';
 import { commands, views } from '../../ids';
@@ -17,14 +18,18 @@ import { alertSender } from '../commands/alertSender';
 import { copyEncryptionOf } from '../../runtime/cluster/copyEncryption';
 import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
 
+interface CopyOptions extends Pick<CopyDependencies, 'prunesOnly'> {
+  /** After a backup or a prune: shows only failures, and sends them to the recipients. */
+  isQuiet?: boolean;
+}
+
 /**
  * *Copy Backups Now*: copies missing backups to the configured locations. Failures are shown as they happen.
  */
 export async function copyBackupsNow(
   services: Services,
   argument?: ClusterArgument,
-  /** For the copy of a new backup: shows only failures, and sends them to the recipients. */
-  isQuiet = false,
+  { isQuiet = false, prunesOnly }: CopyOptions = {},
 ): Promise<void> {
   const entry = await chooseCluster(
     services,
@@ -42,6 +47,7 @@ export async function copyBackupsNow(
     cluster: name,
     policy,
     targets: copyTargets(entry),
+    prunesOnly,
     encryption: await copyEncryptionOf(entry.config, (config) =>
       resolveCluster(config, entry.definition, secrets.stored, secrets.keyFile),
     ),
@@ -88,5 +94,5 @@ async function offerToCopyAgain(services: Services, entry: ClusterEntry, message
 
 /** Copies a manual or safety backup in the background, and shows only failures. */
 export async function copyNewBackup(services: Services, entry: ClusterEntry): Promise<void> {
-  if (hasCopies(entry)) await copyBackupsNow(services, { entry }, true);
+  if (hasCopies(entry)) await copyBackupsNow(services, { entry }, { isQuiet: true });
 }

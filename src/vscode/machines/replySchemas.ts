@@ -57,6 +57,7 @@ const fileSchema = z.looseObject({
 const observedSchema = z.looseObject({
   runners: z.array(z.looseObject({ kind: text, host: text, at: time })).optional(),
   scheduleRecord: scheduleRecordSchema.optional().catch(undefined),
+  lastScheduled: z.object({ moment: z.number(), at: z.number() }).optional(),
   existing: texts.optional(),
   failedWork: z.array(z.object({ work: text, text, next: text.optional() })).optional(),
   lowSpace: z.object({ freeBytes: z.number(), neededBytes: z.number() }).optional(),

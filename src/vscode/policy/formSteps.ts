@@ -23,6 +23,8 @@ export interface PlannedChange {
   question: (DialogText & { buttons: [string] }) | undefined;
   /** Also shows the new settings. */
   save(abort: AbortController): Promise<void>;
+  /** Plans the same change for the backups as they are listed now. Returns undefined if they are not known. */
+  planAgain?: () => PlannedChange | undefined;
 }
 
 /** The steps of the policy's form: a change is planned, reviewed, and only then saved. */
@@ -113,14 +115,25 @@ export abstract class FormSteps {
     const savesAtOnce = () =>
       saves && this.shown.review?.items.every(({ severity }) => severity === 'info') === true;
     await this.#runStep('planning', async () => {
-      this.#change = await this.plan(edited, kind);
-      const { request, question } = this.#change;
-      const items = this.#change.items.map(editorLine);
-      const review = { kind, items, ...defined({ request }), asks: question !== undefined };
-      this.page.update({ review: { ...review, number: ++this.#reviews } });
+      this.#showReview(await this.plan(edited, kind), kind, ++this.#reviews);
       if (!savesAtOnce()) await this.#showDiff();
     });
     if (savesAtOnce()) await this.#save(this.#reviews);
+  }
+
+  #showReview(change: PlannedChange, kind: string, number: number): void {
+    this.#change = change;
+    const { items, request, question } = change;
+    const review = { kind, number, items: items.map(editorLine), asks: question !== undefined };
+    this.page.update({ review: { ...review, ...defined({ request }) } });
+  }
+
+  /** Lets an open review follow the backups, e.g. after one was pinned. */
+  protected updateReview(): void {
+    const { review, busy } = this.shown;
+    if (review === undefined || busy !== undefined) return;
+    const change = this.#change?.planAgain?.();
+    if (change) this.#showReview(change, review.kind, review.number);
   }
 
   async #showDiff(): Promise<void> {
@@ -146,6 +159,7 @@ export abstract class FormSteps {
   }
 
   async #save(number: number): Promise<void> {
+    this.updateReview();
     const { review } = this.shown;
     const change = this.#change;
     const isBlocked = review?.items.some(({ severity }) => severity === 'blocker');

@@ -21,10 +21,13 @@ import { rehearsalsOff } from '../../core/config/rehearsalsOff';
 import { defined } from '../../core/util/defined';
 import { coreErrors } from '../../core/errors';
 import { policyKey } from '../../core/policy/effectivePolicy';
-import { planPolicy } from '../../core/policy/policyPlan';
+import { applicableEntries } from '../../core/model/sheet';
+import { warning } from '../../core/model/planLines';
+import { planPolicy, type PolicyChange } from '../../core/policy/policyPlan';
 import { isRunByAgent } from '../../core/schedule/scheduleRunner';
 import { commands, settings } from '../../ids';
 import { fileSettingsOf } from '../../sheets/policy';
+import { expiringCopiesSummary, expiringCopiesTexts } from '../../sheets/prune';
 import { counted } from '../../text/figures';
 import { changeConfigText, readConfigText, configFileOf, configUri } from '../configText';
 import { definitionUri } from '../documents/definitionUris';
@@ -39,6 +42,7 @@ import { noPruningReason } from '../../core/policy/prunedStorages';
 import { retentionPolicyOf } from '../../core/config/retentionPolicy';
 import { applyRetention } from './applyRetention';
 import { planPlatformChange } from './platformChange';
+import { copiesToPrune, pruneCopies } from './pruneCopies';
 import { runCommand } from '../commands/runCommand';
 
 const hasSchedule = ({ config }: ClusterEntry) => (config.policy?.schedules ?? []).length > 0;
@@ -128,10 +132,12 @@ export class PolicyForm extends FormSteps {
     const last = run && { started: run.started, state: run.state };
     // "Saved" is no longer true if the change was undone in the file.
     if (!isDeepStrictEqual(own, this.shown.own)) this.page.clear('saved');
-    this.page.clear('own', 'inherited', 'backups', 'runTimes', 'nextStep', 'rehearsalsOff');
+    this.page.clear('own', 'inherited', 'backups', 'nextStep', 'rehearsalsOff');
+    this.page.clear('runTimes', 'lastScheduled');
     this.page.update({
       at: new Date().toISOString(),
-      ...defined({ own, inherited, backups, runTimes: observed?.runTimes }),
+      ...defined({ own, inherited, backups }),
+      ...defined({ runTimes: observed?.runTimes, lastScheduled: observed?.lastScheduled }),
       ...defined({ nextStep: this.#nextStep()?.[0], rehearsalsOff: rehearsalsOff(config)?.every }),
       fileSettings: fileSettingsOf(config, written),
       runs: {
@@ -157,35 +163,57 @@ export class PolicyForm extends FormSteps {
   async #planFileChange(edited: EditedPolicy): Promise<PlannedChange> {
     if (this.#deletesOnPlatform) await this.services.hosted.refresh(this.entry);
     await this.#readFile();
-    const { file, name: cluster } = this.entry.config;
     const text = await readConfigText(this.services, configFileOf(this.entry));
+    const { config, definition: system } = this.entry;
+    return this.#planForShownBackups({ text, cluster: config.name, edited, system });
+  }
+
+  #planForShownBackups(change: PolicyChange): PlannedChange {
+    const { text, cluster } = change;
     const { backups, runTimes } = this.shown;
-    const change = { text, cluster, edited, system: this.entry.definition };
-    const { items, goes, after } = planPolicy(change, backups, new Date(), runTimes);
+    const { items, goes, after, policy } = planPolicy(change, backups, new Date(), runTimes);
+    const copies = copiesToPrune(this.entry, policy, goes);
     const title = `Policy of ${cluster}`;
     const message = `Save the policy of ${cluster}?`;
-    const detail = `${counted(goes.length, 'backup')} will be permanently deleted now, as listed on the page.`;
+    const detail = applicableEntries([
+      `${counted(goes.length, 'backup')} will be permanently deleted now, as listed on the page.`,
+      expiringCopiesSummary(copies),
+    ]).join('\n');
     return {
-      items,
+      items: [
+        ...items,
+        ...expiringCopiesTexts(copies).map((line) =>
+          warning('policy.copiesGo', line, undefined, { destructive: true }),
+        ),
+      ],
       diff: {
         title,
         before: configUri(configFileOf(this.entry)),
         after: definitionUri(`${title} (after)`, { of: 'config', text: after }),
       },
       question: goes.length > 0 ? { message, detail, buttons: ['Save and Delete'] } : undefined,
+      // The text stays the reviewed one, so that saving still notices a change of the file.
+      planAgain: () => {
+        this.#updateEntry();
+        const listed = this.#listedBackups();
+        if (listed === undefined) return undefined;
+        this.page.update({ backups: listed, at: new Date().toISOString() });
+        return this.#planForShownBackups(change);
+      },
       save: async () => {
         await changeConfigText(this.services, configFileOf(this.entry), (current) => {
           if (current === text) return after;
           throw coreErrors.planChanged({
-            message: `${file} has changed since you reviewed the change.`,
+            message: `${this.entry.config.file} has changed since you reviewed the change.`,
           });
         });
         this.#updateEntry();
         // A failure gets its own notification, because the policy is saved.
         if (goes.length > 0)
-          await runCommand(this.services, commands.pruneCluster, () =>
-            applyRetention(this.services, this.entry, new Set(goes)),
-          );
+          await runCommand(this.services, commands.pruneCluster, async () => {
+            await applyRetention(this.services, this.entry, new Set(goes));
+            await pruneCopies(this.services, this.entry, copies);
+          });
         await this.#readFile();
       },
     };
@@ -207,7 +235,9 @@ export class PolicyForm extends FormSteps {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       const isInSight = this.shown.values === undefined || this.shown.saved !== undefined;
-      if (!isInSight || !this.isIdle || this.page.isClosed) return;
+      if (!isInSight || this.page.isClosed) return;
+      this.updateReview();
+      if (!this.isIdle) return;
       void this.#readFile().catch((error: unknown) => this.page.showError(error));
     }, DEBOUNCE_MS);
   }

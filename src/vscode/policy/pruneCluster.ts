@@ -14,6 +14,8 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster, type ClusterArgument } from '../commands/choose';
 import { filterOf } from '../commands/filters';
 import {
+  expiringCopiesSummary,
+  expiringCopiesTexts,
   withNamesAsLabels,
   narrowPrunePlan,
   pruneAmountText,
@@ -24,6 +26,7 @@ import {
 } from '../../sheets/prune';
 import { bytesText, counted } from '../../text/figures';
 import { fullTimeText, timeText } from '../../text/localTime';
+import { copiesToPrune, pruneCopies } from './pruneCopies';
 import { unlessDismissed } from '../ui/dismissal';
 import { notify } from '../ui/messages/notify';
 import { messageFrom } from '../ui/messages/message';
@@ -107,14 +110,21 @@ async function pruneStorage(
   const chosen =
     deletable.length > MAX_PICK_ITEMS ? deletable : await pickBackupsToDelete(services, plan);
   if (chosen.length === 0) return;
-  const chosenPlan = narrowPrunePlan(plan, new Set(chosen.map(({ id }) => id)));
+  const chosenIds = chosen.map(({ id }) => id);
+  const chosenPlan = narrowPrunePlan(plan, new Set(chosenIds));
+  const copies = onPlatform ? [] : copiesToPrune(entry, entry.config.policy, chosenIds);
   const accept = `Delete ${counted(chosen.length, 'Backup')}`;
   const answer = await ui.decide({
     message: `Delete ${counted(chosen.length, 'backup')} ${onPlatform ? 'on the platform of' : 'of'} cluster ${withServer(`"${name}"`, entry)}?`,
     detail: applicableEntries([
       `This permanently deletes ${pruneAmountText(chosenPlan)}.`,
+      expiringCopiesSummary(copies),
       !!plan.lastGood && `The newest restorable backup (${timeText(plan.lastGood)}) is kept.`,
     ]).join('\n'),
+    more:
+      expiringCopiesTexts(copies)
+        .map((text) => `${text}.`)
+        .join('\n') || undefined,
     buttons: [accept, SHOW_PLAN],
   });
   await showIfAsked(answer, chosenPlan);
@@ -128,6 +138,7 @@ async function pruneStorage(
     };
     const result = await runOperation(services, entry, `Prune ${name}`, 'prune', params);
     notify(ui.info, messageFrom(pruneResultText(name, result)), show);
+    await pruneCopies(services, entry, copies);
   } catch (error) {
     if (!isCancellation(error)) throw error;
     // Some backups may already be deleted.

@@ -212,7 +212,8 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
       const last = toLastRun(run, running, backups);
       const { key } = entry.judged;
       const deleted = prunesOnPlatform(entry) ? [] : deletedFromFolder(entry.backups);
-      findings.policyStatus = policyStatusOf(policy, key, backups, now, { ...last, deleted });
+      const facts = { ...last, deleted, lastScheduled: entry.observed?.lastScheduled };
+      findings.policyStatus = policyStatusOf(policy, key, backups, now, facts);
       const runner = scheduleRunnerOf({ policy, key }, entry.observed?.runners, backups, now);
       findings.isRunnerUnknown = !runsInEditor && !running && runner?.state !== 'active';
       const hasAgent = isRunByAgent({ policy, key }, entry.observed?.runners, now);

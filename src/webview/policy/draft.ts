@@ -3,7 +3,12 @@ import { schedulesToKeep } from '../../core/retention/keepExisting';
 import type { ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';
-import { intervalProblem, parseInterval, type StorageKind } from '../../core/time/interval';
+import {
+  compareIntervals,
+  intervalProblem,
+  parseInterval,
+  type StorageKind,
+} from '../../core/time/interval';
 import { policyProblems, retentionPolicyOf } from '../../core/config/retentionPolicy';
 import { isTimeZone } from '../../core/time/timeZone';
 import type { RetentionOfKind, RetentionSchedule } from '../../core/ports';
@@ -243,7 +248,7 @@ export function withNextSchedule(rows: readonly ScheduleRow[]): ScheduleRow[] {
 
 /** The answers to "how often", by the unit of the shortest schedule. */
 export const FREQUENCIES = { h: 'every hour', d: 'every day', w: 'every week' };
-export const DURATIONS = { week: 'a week', month: 'a month', year: 'a year' };
+export const DURATIONS = { week: 'a week', fortnight: '2 weeks', month: 'a month', year: 'a year' };
 
 function preset(
   often: keyof typeof FREQUENCIES,
@@ -257,13 +262,16 @@ function preset(
 /** The schedules for each answer. The older the backups are, the fewer are kept. */
 export const PRESETS = [
   preset('h', 'week', { h: 24, d: 7 }),
+  preset('h', 'fortnight', { h: 24, d: 14 }),
   preset('h', 'month', { h: 24, d: 30 }),
   preset('h', 'year', { h: 24, d: 7, w: 4, M: 12 }),
   preset('d', 'week', { d: 7 }),
+  preset('d', 'fortnight', { d: 14 }),
   preset('d', 'month', { d: 30 }),
   preset('d', 'year', { d: 7, w: 4, M: 12 }),
   // Two, so that there is always a backup that is a week old.
   preset('w', 'week', { w: 2 }),
+  preset('w', 'fortnight', { w: 3 }),
   preset('w', 'month', { w: 5 }),
   preset('w', 'year', { w: 4, M: 12 }),
 ];
@@ -297,6 +305,14 @@ export function presetOf(rows: readonly ScheduleRow[]) {
       .sort()
       .join();
   return PRESETS.find((one) => text(one.rows) === text(rows));
+}
+
+/** Returns the answer to "how often", or undefined if the shortest schedule is none of `FREQUENCIES`. */
+export function frequencyOf(rows: readonly ScheduleRow[]): string | undefined {
+  const [shortest] = rows
+    .flatMap(({ every, unit }) => parseInterval(every + unit, 'backupFolder') ?? [])
+    .sort(compareIntervals);
+  return shortest?.number === 1 && shortest.unit in FREQUENCIES ? shortest.unit : undefined;
 }
 
 /** The schedules that apply: the draft's, or else the file's. */

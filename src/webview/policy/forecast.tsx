@@ -89,12 +89,15 @@ function BackupsOnDate(props: Props & { span: Span; group: string }) {
   const { shown, subject, from, policies, span, group } = props;
   const { until } = timeRangeOf(from, span);
   const versionOf = ([title, policy]: [string, EditedPolicy]) => {
-    const { backups: ours = [], key = '', modes = [] } = shown;
+    const { backups: ours = [], key = '', modes = [], lastScheduled } = shown;
     const [storage] = prunedStorages(modes, policy);
     const backupFolder =
       subject.storage === 'platform'
         ? undefined
-        : forecastBackupFolder(policy, backupsIn(storage, ours), from, until, { key });
+        : forecastBackupFolder(policy, backupsIn(storage, ours), from, until, {
+            key,
+            lastScheduled,
+          });
     const onPlatform = byGroup(subject.existing ?? []).get(group) ?? [];
     const backups =
       backupFolder?.backups ?? forecastBackups(retentionPolicyOf(policy), onPlatform, from, until);

@@ -7,6 +7,7 @@ import {
   DURATIONS,
   effectiveRows,
   FREQUENCIES,
+  frequencyOf,
   keepingBackups,
   type PolicyDraft,
   type PolicySubject,
@@ -74,6 +75,8 @@ export function ManualQuestion({ shown, subject, draft, onChange, effectAt }: Qu
   );
 }
 
+const AS_BELOW = { custom: 'as set below' };
+
 /** Asks how often to back up and how long to keep those backups, and fills in the schedules. */
 export function ScheduleQuestion({ shown, subject, draft, onChange, effectAt }: QuestionProps) {
   const rows = effectiveRows(draft, subject);
@@ -89,7 +92,8 @@ export function ScheduleQuestion({ shown, subject, draft, onChange, effectAt }: 
       rows.length === 0 ? keepingBackups(preset.rows, shown.backups, subject) : preset.rows;
     onChange(withPreset(draft, proposed, subject), 'question');
   };
-  const isCustom = rows.length > 0 && !current;
+  const frequency = frequencyOf(rows);
+  const isCustom = rows.length > 0 && frequency === undefined;
   const optionsOf = (labels: Record<string, string>) =>
     Object.entries(labels).map(([value, label]) => ({ value, label }));
   return (
@@ -97,24 +101,24 @@ export function ScheduleQuestion({ shown, subject, draft, onChange, effectAt }: 
       <div class="actions">
         <Select<string>
           label="Back up on a schedule"
-          value={current?.often ?? (isCustom ? 'custom' : 'off')}
-          options={optionsOf({ off: 'off', ...FREQUENCIES, ...(isCustom && { custom: 'custom' }) })}
+          value={frequency ?? (isCustom ? 'custom' : 'off')}
+          options={optionsOf({ off: 'off', ...FREQUENCIES, ...(isCustom && AS_BELOW) })}
           disabled={!!shown.busy}
           onChange={(often) => answer(often, current?.long ?? 'year')}
         />
-        {current && (
+        {frequency && (
           <Select<string>
             label="Keep these for"
-            value={current.long}
-            options={optionsOf(DURATIONS)}
+            value={current?.long ?? 'custom'}
+            options={optionsOf({ ...DURATIONS, ...(!current && AS_BELOW) })}
             disabled={!!shown.busy}
-            onChange={(long) => answer(current.often, long)}
+            onChange={(long) => answer(frequency, long)}
           />
         )}
       </div>
       <p class="muted" aria-live="polite">
         {shown.platform?.settings &&
-          'The platform has its own schedules, and counts backups of this one as manual. '}
+          'The platform already makes automatic backups. A schedule here makes more, which count toward the platform’s limit of manual backups. '}
         {rows.length > 0
           ? answerText(rows, draft.rows === undefined)
           : !shown.platform?.settings && 'No automatic backups yet.'}

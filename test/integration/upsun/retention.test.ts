@@ -230,7 +230,7 @@ describe('Upsun: the retention settings', function () {
     assert.ok(stays && !main.title.includes(stays.id));
     assert.match(
       main.detail ?? '',
-      /UTC\), which is manual, will be deleted immediately: limit of 1 .*\. Currently it is kept/,
+      /UTC\), which is manual, will be deleted immediately: the policy keeps only 1 .*\. Currently it is kept/,
     );
     assert.match(eu?.title ?? 'of main-eu', /of main-eu/);
     // A longer retention deletes nothing.

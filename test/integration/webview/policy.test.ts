@@ -43,7 +43,7 @@ describe('The form of a cluster’s policy in a browser @repeatable', function (
     const gone = screen.page.getByRole('table', { name: 'When backups are deleted' });
     await gone.waitFor();
     assert.equal(await gone.locator('tbody tr').count(), 13);
-    assert.match(await gone.innerText(), /limit of 10 for 1h/);
+    assert.match(await gone.innerText(), /the policy keeps only 10 hourly backups/);
     await screen.page.getByText('With the change', { exact: true }).waitFor();
     await button('Review the Change…').click();
     const sent = await last();
@@ -187,8 +187,10 @@ describe('The form of a cluster’s policy in a browser @repeatable', function (
     await long.selectOption('a month');
     assert.equal(await kept(1).inputValue(), '30');
     await kept(1).fill('31');
-    assert.equal(await often.inputValue(), 'custom');
-    await screen.page.getByText('VS Code or an agent must run the schedules.').waitFor();
+    assert.deepEqual([await often.inputValue(), await long.inputValue()], ['d', 'custom']);
+    await screen.page
+      .getByText('The schedules must run in the background, or in VS Code.')
+      .waitFor();
   });
 
   it('turns off the file’s schedules for "off"', async () => {

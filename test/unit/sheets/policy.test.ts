@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { applicableEntries } from '../../../src/core/model/sheet';
+import { NIGHTLY } from '../../../src/runtime/setup/nightlySchedule';
 import { policyFormSheet, withPolicyNotices } from '../../../src/sheets/policy';
 import { forecastPolicy, policyChangeText, prunedTable } from '../../../src/sheets/policyForecast';
 import {
   fieldLabel,
+  frequencyOf,
   isUnchanged,
   type PolicyDraft,
   type PolicySubject,
+  presetOf,
   PRESETS,
   toDraft,
   validateDraft,
@@ -78,6 +81,15 @@ describe('the fields of a cluster’s policy', () => {
     assert.equal(fieldLabel('at', toDraft(tokyo), tokyo), 'Time of day (Asia/Tokyo)');
   });
 
+  it('answer the questions for the schedule of a setup, and "how often" for longer ones', () => {
+    const rowsOf = (schedules: typeof NIGHTLY.schedules) =>
+      toDraft({ ...bare, own: { schedules } }).rows ?? [];
+    assert.equal(presetOf(rowsOf(NIGHTLY.schedules))?.long, 'fortnight');
+    const frequency = (...intervals: string[]) =>
+      frequencyOf(rowsOf(intervals.map((interval) => ({ interval, count: 42 }))));
+    assert.deepEqual([frequency('1M', '1d'), frequency('1d', '2h')], ['d', undefined]);
+  });
+
   it('are filled by valid presets, which add a verification interval if none is set', () => {
     for (const preset of PRESETS) {
       const edited = validateDraft(withPreset(toDraft(bare), preset.rows, bare), bare).edited;
@@ -101,10 +113,18 @@ describe('the forecast of a cluster’s policy', () => {
     assert.deepEqual(prunedTable(shown, before).rows, []);
     const { rows } = prunedTable(shown, before, after);
     assert.equal(rows.length, 14);
-    for (const row of rows) assert.match(JSON.stringify(row), /When you save.*limit of 10 for 1h/);
+    for (const row of rows)
+      assert.match(JSON.stringify(row), /When you save.*the policy keeps only 10 hourly backups/);
     assert.equal(after.next, from.getTime());
     const unscheduled = forecastPolicy(shown, {}, from);
     assert.match(policyChangeText(shown, unscheduled, after), /due at once, and the next one on /);
+  });
+
+  it('has no backup due if the first one of a setup stands for it', () => {
+    const backups = backupsEvery(1, 1).map((backup) => ({ ...backup, scheduled: false }));
+    const lastScheduled = { moment: Date.parse('2026-05-03T02:00:00Z'), at: from.getTime() };
+    const { next } = forecastPolicy({ ...shown, backups, lastScheduled }, NIGHTLY, from);
+    assert.equal(next, Date.parse('2026-05-04T02:00:00Z'));
   });
 
   it('reports a guard that currently stops pruning', () => {
@@ -175,7 +195,7 @@ describe('the forecast of a cluster’s policy', () => {
     const own = { schedules: [{ interval: '1d', count: 7 }] };
     const saved = { ...shown, own, saved: 'cluster', runs: { here: false } };
     const { verdict } = valuesAfter(saved);
-    assert.match(verdict?.text ?? '', /only while VS Code or an agent runs/);
+    assert.match(verdict?.text ?? '', /only while the schedules run in the background/);
     assert.deepEqual(verdict?.actions, [
       { id: 'agent', title: 'Run Schedules in the Background…', icon: 'server', primary: true },
     ]);

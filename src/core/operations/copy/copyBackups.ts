@@ -49,7 +49,7 @@ async function copyToLocation(
           policy: deps.policy,
           keep: target.keep,
           lock: target.lock,
-          skipsPruning: deps.skipsPruning === true,
+          prunesOnly: deps.prunesOnly,
         },
         report,
         locked,

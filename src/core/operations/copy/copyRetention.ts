@@ -14,10 +14,12 @@ export interface CopyRetention {
   keep: FolderRetention | undefined;
 }
 
-export interface KeptBackups {
-  all: Set<LocatedBackup>;
+type Judged = Pick<LocatedBackup, 'backup'> & { source: unknown; copies: readonly unknown[] };
+
+export interface KeptBackups<T = LocatedBackup> {
+  all: Set<T>;
   /** Without those that are only kept because deleting has stopped for now. */
-  byPolicy: Set<LocatedBackup>;
+  byPolicy: Set<T>;
 }
 
 /**
@@ -27,11 +29,11 @@ export interface KeptBackups {
  * @param backups newest first
  * @param times from `trustedTime`
  */
-export function keptAtLocation(
+export function keptAtLocation<T extends Judged>(
   { policy, keep }: CopyRetention,
-  backups: readonly LocatedBackup[],
+  backups: readonly T[],
   times: RunTimes,
-): KeptBackups {
+): KeptBackups<T> {
   const inFolder = backups.filter(({ source }) => source !== undefined);
   const kept = keptBy(keep ?? policy, backups, times);
   // Others can add copies, so those without a backup in the folder displace none that has one.
@@ -57,11 +59,11 @@ export function keptAtLocation(
 }
 
 /** Each backup is judged by its usable files, but a pin and a restore may be recorded only in a damaged one. */
-function keptBy(
+function keptBy<T extends Judged>(
   policy: FolderRetention | undefined,
-  backups: readonly LocatedBackup[],
+  backups: readonly T[],
   times: RunTimes,
-): KeptBackups {
+): KeptBackups<T> {
   const judged = backups.map(({ backup }) => ({
     ...(backupsOf(backup.files.filter(isUsableFile))[0] ?? backup),
     pinned: backup.files.some(({ manifest }) => manifest.pin === true),

@@ -107,8 +107,8 @@ export interface CopyDependencies {
   targets: readonly CopyTarget[];
   /** The retention of the backup folder. */
   policy?: FolderRetention | undefined;
-  /** The retention may be outdated, so no copy is deleted by it. */
-  skipsPruning?: boolean;
+  /** If set, the retention deletes only the copies of the backups with these IDs. */
+  prunesOnly?: readonly string[] | undefined;
   /** Unencrypted backups then go to no bucket or remote. */
   isEncryptionUndecided?: boolean;
   /** Set if the cluster is encrypted. Runs work with an encrypted file of an unencrypted backup, and then deletes it. */

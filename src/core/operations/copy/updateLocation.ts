@@ -28,7 +28,7 @@ import { warnOfRivals } from './warnOfRivals';
 
 interface LocationSettings extends CopyRetention {
   lock: LockSetting | undefined;
-  skipsPruning: boolean;
+  prunesOnly: readonly string[] | undefined;
 }
 
 /**
@@ -37,7 +37,7 @@ interface LocationSettings extends CopyRetention {
  */
 export async function updateLocation(
   location: OpenLocation,
-  { lock, skipsPruning, ...retention }: LocationSettings,
+  { lock, prunesOnly, ...retention }: LocationSettings,
   report: CopyReport,
   context: RunContext,
 ): Promise<void> {
@@ -83,7 +83,7 @@ export async function updateLocation(
     const lacking = inFolder.filter((one) => wanted.all.has(one) && !isStored(one));
     await forEach(lacking, (one) =>
       copy(one).catch(async (error: unknown) => {
-        if (!hasCode(error, 'copies.full') || skipsPruning || !(await makeRoomOnce())) throw error;
+        if (!hasCode(error, 'copies.full') || prunesOnly || !(await makeRoomOnce())) throw error;
         await copy(one);
       }),
     );
@@ -121,7 +121,10 @@ export async function updateLocation(
       await forEach([inFolder], async (all) =>
         remarks.push(await extendDefaultLocks(location, all, context)),
       );
-    if (!skipsPruning) await removeExpired(location, expired, report, context);
+    const allowed = expired.filter(
+      ({ backup }) => prunesOnly?.some((id) => backup.ids.includes(id)) ?? true,
+    );
+    await removeExpired(location, allowed, report, context);
     // The data of an incremental copy is sent again from the backup folder, so it can't move without its backup.
     const canMove = ({ source, backup }: LocatedBackup) => source ?? !backup.incremental;
     const staying = backups

@@ -148,9 +148,9 @@ describe('Prune… for backups on a platform @repeatable', function () {
     const oldest = row(auto(2));
     assert.match(oldest?.row ?? '', goes);
     assert.match(oldest?.spoken ?? '', goes);
-    assert.match(oldest?.shown ?? '', /To be deleted \| limit of 1 for 1d/);
+    assert.match(oldest?.shown ?? '', /To be deleted \| the policy keeps only 1 daily backup/);
     for (const [name, why] of [
-      [auto(4), /Kept \| newest of 4 January/],
+      [auto(4), /Kept \| the daily backup of 4 January/],
       ['by-hand', /Kept \| not made by Cluster Backup/],
     ] as const) {
       const { row: text = '', spoken = '', shown = '' } = row(name) ?? {};
@@ -187,7 +187,10 @@ describe('Prune… for backups on a platform @repeatable', function () {
     await until('the plan', () => text().includes(auto(3)));
     const shown = text();
     assert.match(shown, /deletes 2 of 4 backups: /);
-    assert.match(shown, new RegExp(` DELETE .*limit of 1 for 1d.*${auto(3)}`, 'm'));
+    assert.match(
+      shown,
+      new RegExp(` DELETE .*the policy keeps only 1 daily backup.*${auto(3)}`, 'm'),
+    );
     assert.match(shown, / keep .*not made by Cluster Backup.* \(by-hand\)$/m);
     assert.equal(deletions(), 0);
   });

@@ -16,7 +16,10 @@ const item = (id: string, keep: boolean, why: string, holds: string[] = keep ? [
 });
 
 function plan(changes: Partial<PrunePlan> = {}): PrunePlan {
-  const items = [item(ID, true, 'newest of its day'), item(OTHER_ID, false, 'limit of 7 for 1d')];
+  const items = [
+    item(ID, true, 'newest of its day'),
+    item(OTHER_ID, false, 'the policy keeps only 7 daily backups'),
+  ];
   return {
     cluster: 'prod',
     at: '2026-11-21T12:00:00.000Z',
@@ -30,7 +33,12 @@ function plan(changes: Partial<PrunePlan> = {}): PrunePlan {
 const STOPPED = plan({
   items: [
     item(ID, true, 'the newest', ['1d']),
-    item(OTHER_ID, true, 'kept for now; would be deleted because: limit of 1 for 1d', ['guard']),
+    item(
+      OTHER_ID,
+      true,
+      'kept for now; would be deleted because: the policy keeps only 1 daily backup',
+      ['guard'],
+    ),
   ],
   frees: 0,
   stopped: { code: 'newestUnverified', text: 'The newest is unverified.', next: 'Verify it.' },
@@ -62,7 +70,10 @@ describe('cluster-backup prune', () => {
     const outcome = await run(['prune', 'prod', '--dry-run'], world());
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, new RegExp(`${ID} .* keep +1d +newest of its day`));
-    assert.match(outcome.out, new RegExp(`${OTHER_ID} .* DELETE +- +limit of 7 for 1d`));
+    assert.match(
+      outcome.out,
+      new RegExp(`${OTHER_ID} .* DELETE +- +the policy keeps only 7 daily backups`),
+    );
     assert.match(
       outcome.out,
       /Pruning "prod" deletes 1 of 2 backups \(2\.00 MB\): .* It keeps 1 backup\./,

@@ -1,5 +1,10 @@
 import assert from 'node:assert/strict';
 import { forecastCopies } from '../../../../src/core/policy/copyForecast';
+import { backupsOf } from '../../../../src/core/backups/backup';
+import type { CopyTarget } from '../../../../src/core/config/policy';
+import { expiringCopies } from '../../../../src/core/operations/copy/expiringCopies';
+import { expiringCopiesTexts } from '../../../../src/sheets/prune';
+import { made, NOW } from '../backups/files';
 import { copiesText } from '../../../../src/text/figures';
 import { backupsEvery, POLICY_READ_AT } from '../../../support/pages/samplePolicy';
 
@@ -7,6 +12,32 @@ const from = new Date(POLICY_READ_AT);
 const until = new Date('2027-05-03T10:00:00Z');
 const time = { from, until, key: 'k' };
 const PLACE = 's3://box';
+
+describe('the copies that go with a prune', () => {
+  const backups = backupsOf([1, 2, 3, 4].map((age) => made(age))).map((backup) => ({
+    ...backup,
+    copies: [PLACE],
+  }));
+  const texts = (copy: Partial<CopyTarget>, deleted = backups.slice(2)) =>
+    expiringCopiesTexts(
+      expiringCopies(
+        { keepManual: 2, copies: [{ to: PLACE, ...copy }] },
+        backups,
+        deleted.map(({ id }) => id),
+        { trusted: NOW.getTime(), misdated: [] },
+      ),
+    );
+
+  it('are those of the deleted backups', () => {
+    assert.deepEqual(texts({}), ['2 copies at s3://box are deleted too']);
+    assert.deepEqual(texts({}, backups.slice(3)), ['1 copy at s3://box is deleted too']);
+  });
+
+  it('are none where the location keeps them, is read-only, or has none', () => {
+    for (const copy of [{ keep: { manualCount: 9 } }, { readOnly: true }, { to: '/usb' }])
+      assert.deepEqual(texts(copy), []);
+  });
+});
 
 describe('the forecast of copies', () => {
   const policy = { schedules: [{ interval: '1d', count: 3 }] };

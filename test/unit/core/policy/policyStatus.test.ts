@@ -23,6 +23,16 @@ describe('the policy status of a cluster', () => {
     assert.deepEqual(standing([], { manualCount: 3 }), ['none']);
   });
 
+  it('has the next backup due now, unless another backup stands for it', () => {
+    const byHand = [madeAt(NINE, { scheduled: false })];
+    const lastScheduled = { moment: Date.parse(NINE), at: Date.parse(NINE) };
+    const next = (backups: PolicyBackup[], run = {}) =>
+      policyStatusOf(HOURLY, 'key', backups, NOW, run).next;
+    assert.equal(next(byHand), Date.parse(NINE));
+    assert.equal(next(byHand, { lastScheduled }), Date.parse('2026-11-22T10:00:00Z'));
+    assert.equal(next([], { lastScheduled }), Date.parse(NINE));
+  });
+
   it('is good if the newest backup is verified and on schedule', () => {
     assert.deepEqual(standing([madeAt(EIGHT), madeAt(NINE)]), ['good']);
     const { newest, next } = policyStatusOf(HOURLY, 'key', [madeAt(EIGHT), madeAt(NINE)], NOW);

@@ -44,14 +44,14 @@ describe('Retention: the decision', () => {
       backup('2025-11-30T09:00:00Z'),
     ];
     assert.deepEqual(rows(policy, given), [
-      '- 2026-11-22T01:00:00Z [] a newer backup in the same day (1d), month (1M)',
-      '+ 2026-11-22T09:00:00Z [1d 1M] newest of 22 November (1d, 1 of 2), newest of November 2026 (1M, 1 of 3)',
-      '+ 2026-11-20T09:00:00Z [1d] newest of 20 November (1d, 2 of 2)',
-      '- 2026-11-18T09:00:00Z [] limit of 2 for 1d, a newer backup in the same month (1M)',
-      '+ 2026-10-31T23:59:00Z [1M] newest of October 2026 (1M, 2 of 3)',
-      '- 2026-10-30T09:00:00Z [] limit of 2 for 1d, a newer backup in the same month (1M)',
-      '+ 2025-12-30T09:00:00Z [1M] newest of December 2025 (1M, 3 of 3)',
-      '- 2025-11-30T09:00:00Z [] limit of 2 for 1d, limit of 3 for 1M',
+      '- 2026-11-22T01:00:00Z [] there is a newer backup of the same day, month',
+      '+ 2026-11-22T09:00:00Z [1d 1M] the daily backup of 22 November (the last 2 are kept), the monthly backup of November 2026 (the last 3 are kept)',
+      '+ 2026-11-20T09:00:00Z [1d] the daily backup of 20 November (the last 2 are kept)',
+      '- 2026-11-18T09:00:00Z [] the policy keeps only 2 daily backups, there is a newer backup of the same month',
+      '+ 2026-10-31T23:59:00Z [1M] the monthly backup of October 2026 (the last 3 are kept)',
+      '- 2026-10-30T09:00:00Z [] the policy keeps only 2 daily backups, there is a newer backup of the same month',
+      '+ 2025-12-30T09:00:00Z [1M] the monthly backup of December 2025 (the last 3 are kept)',
+      '- 2025-11-30T09:00:00Z [] the policy keeps only 2 daily backups, 3 monthly backups',
     ]);
   });
 
@@ -77,16 +77,16 @@ describe('Retention: the decision', () => {
     ];
     assert.deepEqual(rows({ manualCount: 1 }, given), [
       '+ 2026-11-22T13:00:00Z [future] its date is in the future: kept until then',
-      '+ 2026-11-22T11:00:00Z [manual] made by hand (1 of 1)',
-      '- 2026-11-21T11:00:00Z [] limit of 1 for backups made by hand',
+      '+ 2026-11-22T11:00:00Z [manual] made by hand (only the last is kept)',
+      '- 2026-11-21T11:00:00Z [] the policy keeps only 1 backup made by hand',
       '+ 2026-11-20T11:00:00Z [pin] pinned',
       '+ 2026-11-19T11:00:00Z [damaged] damaged: kept until you delete it',
       '+ 2026-11-18T11:00:00Z [missing] its file is missing: kept until you delete it',
-      '- 2026-11-17T11:00:00Z [] limit of 1 for backups made by hand',
+      '- 2026-11-17T11:00:00Z [] the policy keeps only 1 backup made by hand',
     ]);
     const [, , third, , , , last] = rows({ maxBackups: 2 }, given);
     assert.equal(third, '+ 2026-11-21T11:00:00Z [manual] made by hand');
-    assert.equal(last, '- 2026-11-17T11:00:00Z [] limit of 2 backups in total');
+    assert.equal(last, '- 2026-11-17T11:00:00Z [] the policy keeps only 2 backups in total');
     const [, newest] = rows({ manualCount: 0 }, given);
     assert.match(newest ?? '', /\[newestVerified\] the newest complete and verified backup/);
   });
@@ -99,14 +99,14 @@ describe('Retention: the decision', () => {
       ),
     );
     assert.deepEqual(rows({ manualCount: 2 }, given).slice(4), [
-      '+ 2026-11-19T10:00:00Z [manual] made by hand (2 of 2)',
-      '+ 2026-11-19T11:00:00Z [manual] made by hand, of a part (2 of 2)',
-      '+ 2026-11-19T12:00:00Z [manual] made as a safety backup (2 of 2)',
-      '+ 2026-11-19T13:00:00Z [manual] made as a safety backup, of a part (2 of 2)',
-      '- 2026-11-18T10:00:00Z [] limit of 2 for backups made by hand',
-      '- 2026-11-18T11:00:00Z [] limit of 2 for backups made by hand, of a part',
-      '- 2026-11-18T12:00:00Z [] limit of 2 for backups made as a safety backup',
-      '- 2026-11-18T13:00:00Z [] limit of 2 for backups made as a safety backup, of a part',
+      '+ 2026-11-19T10:00:00Z [manual] made by hand (the last 2 are kept)',
+      '+ 2026-11-19T11:00:00Z [manual] made by hand, of a part (the last 2 are kept)',
+      '+ 2026-11-19T12:00:00Z [manual] made as a safety backup (the last 2 are kept)',
+      '+ 2026-11-19T13:00:00Z [manual] made as a safety backup, of a part (the last 2 are kept)',
+      '- 2026-11-18T10:00:00Z [] the policy keeps only 2 backups made by hand',
+      '- 2026-11-18T11:00:00Z [] the policy keeps only 2 backups made by hand, of a part',
+      '- 2026-11-18T12:00:00Z [] the policy keeps only 2 backups made as a safety backup',
+      '- 2026-11-18T13:00:00Z [] the policy keeps only 2 backups made as a safety backup, of a part',
     ]);
   });
 
@@ -121,10 +121,10 @@ describe('Retention: the decision', () => {
     ];
     assert.deepEqual(rows({ maxBackups: 3 }, given), [
       '+ 2026-11-22T10:00:00Z [manual] made by hand, of a part',
-      '- 2026-11-21T10:00:00Z [] limit of 3 backups in total',
+      '- 2026-11-21T10:00:00Z [] the policy keeps only 3 backups in total',
       '+ 2026-11-20T10:00:00Z [manual] made by hand',
       '+ 2026-11-19T10:00:00Z [manual] made by hand',
-      '- 2026-11-18T10:00:00Z [] limit of 3 backups in total',
+      '- 2026-11-18T10:00:00Z [] the policy keeps only 3 backups in total',
     ]);
     const [first, , third, fourth] = rows({ manualCount: 0 }, given);
     assert.equal(first, '- 2026-11-22T10:00:00Z [] backups made by hand, of a part are not kept');
@@ -163,8 +163,8 @@ describe('Retention: the decision', () => {
     ];
     assert.deepEqual(rows({ manualCount: 1 }, given), [
       '+ 2026-11-22T11:00:00Z [undated] its time is not known: kept until a verification finds it',
-      '+ 2026-11-21T10:00:00Z [manual] made by hand (1 of 1)',
-      '- 2026-11-20T10:00:00Z [] limit of 1 for backups made by hand',
+      '+ 2026-11-21T10:00:00Z [manual] made by hand (only the last is kept)',
+      '- 2026-11-20T10:00:00Z [] the policy keeps only 1 backup made by hand',
     ]);
   });
 
@@ -179,12 +179,12 @@ describe('Retention: the decision', () => {
       backup('2026-11-20T10:00:00Z', { incomplete }),
     ];
     assert.deepEqual(rows(daily(2), given), [
-      '+ 2026-11-22T10:00:00Z [1d] newest of 22 November (1d, 1 of 2)',
-      '- 2026-11-22T09:00:00Z [] a newer backup in the same day (1d)',
-      '- 2026-11-21T10:00:00Z [] incomplete, and a complete backup in the same day (1d)',
-      '+ 2026-11-21T09:00:00Z [1d] newest of 21 November (1d, 2 of 2)',
-      '- 2026-11-21T08:00:00Z [] a newer backup in the same day (1d)',
-      '- 2026-11-20T10:00:00Z [] limit of 2 for 1d',
+      '+ 2026-11-22T10:00:00Z [1d] the daily backup of 22 November (the last 2 are kept)',
+      '- 2026-11-22T09:00:00Z [] there is a newer backup of the same day',
+      '- 2026-11-21T10:00:00Z [] it is incomplete, and there is a complete backup of the same day',
+      '+ 2026-11-21T09:00:00Z [1d] the daily backup of 21 November (the last 2 are kept)',
+      '- 2026-11-21T08:00:00Z [] there is a newer backup of the same day',
+      '- 2026-11-20T10:00:00Z [] the policy keeps only 2 daily backups',
     ]);
     // The last complete backup is kept, however many incomplete ones follow.
     const nights = Array.from({ length: 9 }, (_, day) =>
@@ -219,10 +219,13 @@ describe('Retention: the decision', () => {
       assert.equal(decisions[0].keep, stopped !== undefined);
       return `${stopped?.text ?? 'goes'} ${stopped?.next ?? ''} ${decisions[0].why}`;
     };
-    assert.match(told({}), /^goes {2}limit of 1 for 1d$/);
+    assert.match(told({}), /^goes {2}the policy keeps only 1 daily backup$/);
     const unverified = told({ check: 'none' });
     assert.match(unverified, /22 November, 00:00.* never verified.* Verify/);
-    assert.match(unverified, /kept for now.* would be deleted .*limit of 1 for 1d$/);
+    assert.match(
+      unverified,
+      /kept for now.* would be deleted .*the policy keeps only 1 daily backup$/,
+    );
     assert.match(told({ bytes: 499 }), /\b50% smaller .*previous .*20 November, 00:00/);
     assert.match(told({ bytes: 500 }), /^goes/);
     assert.match(told({ bytes: 899 }, { ...daily(1), smallerBy: 10 }), /The limit is 10%/);
@@ -280,7 +283,7 @@ describe('Retention: the decision', () => {
       '2026-11-21T11:30:00Z',
     ]);
     assert.match(rows(daily(3), again, back)[2] ?? '', /\[future\]/);
-    assert.match(rows(daily(3), again)[2] ?? '', /\[1d\] newest of 22 November/);
+    assert.match(rows(daily(3), again)[2] ?? '', /\[1d\] the daily backup of 22 November/);
   });
 
   it('keeps hourly, daily, weekly, monthly and yearly backups over ten years', () => {
@@ -311,8 +314,11 @@ describe('Retention: the decision', () => {
       decisions.filter(({ keptBy }) => keptBy.includes('1w')).map(({ id }) => day(id)),
       ['2026-11-22T12:00', '2026-11-15T22:00', '2026-11-08T22:00', '2026-11-01T22:00'],
     );
-    assert.match(decisions[0]?.why ?? '', /the week of 16 November \(1w, 1 of 4\)/);
-    assert.match(decisions[0]?.why ?? '', /newest of 22 November, 13:00 \(1h, 1 of 24\)/);
+    assert.match(decisions[0]?.why ?? '', /the week of 16 November \(the last 4 are kept\)/);
+    assert.match(
+      decisions[0]?.why ?? '',
+      /the hourly backup of 22 November, 13:00 \(the last 24 are kept\)/,
+    );
   });
 
   it('decides about 10,000 backups in any order within two seconds', () => {

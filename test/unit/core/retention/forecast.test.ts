@@ -40,7 +40,7 @@ describe('the forecast of backups', () => {
       '2027-03-02',
       '2027-03-03',
     ]);
-    assert.equal(all[0]?.why, 'limit of 7 for 1d');
+    assert.equal(all[0]?.why, 'the policy keeps only 7 daily backups');
     assert.deepEqual(all[0].keptBy, ['1d']);
     assert.equal(all.at(-1)?.until, undefined);
     assert.equal(all.at(-1)?.why, undefined);
@@ -117,7 +117,7 @@ describe('the forecast of backups', () => {
       '2026-11-24T02:00:00.000Z',
       'the third daily one is the fifth in all',
     );
-    assert.match(old.why ?? '', /limit of 4 backups in total/);
+    assert.match(old.why ?? '', /the policy keeps only 4 backups in total/);
     assert.equal(all.find(({ id }) => id === 'new')?.until, undefined);
   });
 

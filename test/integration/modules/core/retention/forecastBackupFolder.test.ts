@@ -174,8 +174,8 @@ describe('Retention: the forecast for a backup folder', () => {
       ['1d,pin', undefined, undefined],
       ['damaged', undefined, undefined],
       ['missing', undefined, undefined],
-      ['manual', '2026-11-23', 'limit of 2 backups in total'],
-      ['1d', '2026-11-24', 'limit of 2 for 1d'],
+      ['manual', '2026-11-23', 'the policy keeps only 2 backups in total'],
+      ['1d', '2026-11-24', 'the policy keeps only 2 daily backups'],
     ]);
   });
 
