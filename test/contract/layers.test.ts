@@ -138,7 +138,6 @@ describe('the layers', () => {
       'vscode/clusters/editorCaller.ts',
       'vscode/commands/askQuestion.ts',
       'vscode/commands/download.ts',
-      'vscode/contents/compareBackups.ts',
       'vscode/contents/shownFile.ts',
       'vscode/history/openAtTime.ts',
       'vscode/machines/localMachine.ts',
