@@ -165,7 +165,7 @@ export function clusterState(
     findings.hasOutdatedSecrets === true &&
       problemFromError('warning', 'outdatedSecrets', 'schedules lack secrets', 'updateSecrets', {
         message: outdatedSecretsText('this cluster'),
-        next: 'Update the secrets of the agent.',
+        next: 'Give the current secrets to the schedules.',
       }),
     ...(policyStatus?.lines ?? [])
       // Schedules that are off have made no backup since then, so it would be said twice.

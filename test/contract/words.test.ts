@@ -13,6 +13,7 @@ const RETIRED = [
   'or an agent starts it',
   'all the same',
   'as things stand',
+  'update the secrets of the agent',
   'as it stands',
   'for ever',
   'lets go of',

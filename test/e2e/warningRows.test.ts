@@ -72,7 +72,7 @@ describe('A person whose backups and copies share a small disk @repeatable', fun
     const problem = {
       what: 'secrets',
       message: 'The environment variable CONSUL_HTTP_TOKEN is not set.',
-      next: 'Update the secrets of the agent.',
+      next: 'Give the current secrets to the schedules.',
     };
     const record: ScheduleRecord = {
       at,

@@ -63,6 +63,6 @@ function printFoundDatabases(cli: Cli, config: ClusterConfig, added: NewCluster)
   if (obstacle !== undefined) cli.out.alert(obstacle);
   if (!added.entry.rehearsesWeekly) return;
   cli.out.note(
-    `Added "policy.rehearse" to ${config.file}: while the agent runs, it rehearses a restore each week.`,
+    `Added "policy.rehearse" to ${config.file}: while the schedules run, a restore is rehearsed each week.`,
   );
 }

@@ -208,6 +208,7 @@ export class ClusterNotifier {
       return open.includes('backup') || open.includes('verification');
     if (cause !== undefined)
       return this.problems.all.some(([, { text }]) => text.includes(cause.text));
+    if (code === 'clusterReplaced') return open.includes('backup');
     if (code === 'dataUnread') return open.includes('verification');
     // The copy run that the damage or the loss starts reports it.
     if (code === 'copyDamaged' || (code === 'notCopied' && id !== undefined)) return true;

@@ -18,6 +18,8 @@ export interface Observations {
   mayLackData?: string | undefined;
   /** Set until the user confirms the new cluster. */
   otherCluster?: OtherClusterCopy | undefined;
+  /** The ID of the newest restorable backup, if the last health check has reached another cluster than that backup. */
+  replacedSince?: string | undefined;
   /** The locations that are known to have unencrypted copies. */
   plainCopies?: string[] | undefined;
   /** The cluster was added from a location, and may still be empty. */

@@ -3,12 +3,33 @@ import { locationText } from '../copies/copyAddress';
 import type { BackupFile } from '../model/model';
 import type { BackupFolder, BackupSource } from '../ports';
 import type { OtherClusterCopy } from '../ports/backupFolder';
-import { backupsOf } from './backup';
+import { type Backup, backupsOf, isStored } from './backup';
+import { hasSameIdentity } from './clusterIdentity';
 import { isSafetyBackup } from './policyBackup';
 import { newestRestorable } from './restorable';
 
 export const namesCluster = ({ manifest }: BackupFile): boolean =>
   manifest.source !== undefined && !isSafetyBackup(manifest);
+
+/**
+ * Whether the cluster that responds now is not the one of a backup, and has not taken its place by a restore either.
+ *
+ * @param origin see `ClusterStatus.origin`
+ */
+export function isReplacedSince(
+  backup: Backup,
+  backups: readonly Backup[],
+  origin: Readonly<Record<string, string>> | undefined,
+): boolean {
+  const isSame = (other: Backup) =>
+    isStored(other) ? hasSameIdentity(other.files[0].manifest.source, origin) : undefined;
+  // A backup that is only a copy has reasons of its own.
+  if (backup.copyOnly !== undefined || isSame(backup) !== false) return false;
+  // A safety backup shows which cluster was restored. An empty cluster may need none.
+  const later = backups.filter(({ created }) => created > backup.created).map(isSame);
+  if (later.includes(true)) return false;
+  return later.includes(false) || !backups.some(({ restored = 0 }) => restored > backup.created);
+}
 
 /** Returns the copy to restore, if the newest one is of another cluster. */
 export function otherClusterCopy(

@@ -106,7 +106,11 @@ function isSameLocation(one: string, other: string): boolean {
   return plain(one) === plain(other);
 }
 
-function connectionFieldsOf({ setup = [], secretFields, pathFields }: SystemDefinition): string[] {
+export function connectionFieldsOf({
+  setup = [],
+  secretFields,
+  pathFields,
+}: SystemDefinition): string[] {
   const asked = (questions: readonly SetupQuestion[]): string[] =>
     questions.flatMap((one) =>
       one.kind === 'choice' ? one.options.flatMap(({ ask = [] }) => asked(ask)) : one.field,

@@ -76,7 +76,7 @@ export interface ClusterStatus {
   unfinished?: UnfinishedRestore[];
   /**
    * What a backup would now store as its `source`. If only `keys` differs from a backup's, that backup needs keys which
-   * the cluster has replaced.
+   * the cluster has replaced. `hasSameIdentity` compares the IDs in it.
    */
   origin?: Record<string, string>;
   /** The IDs of the volumes and namespaces that exist now. */

@@ -16,6 +16,7 @@ type Effect = 'failure' | 'failureIfIncomplete' | 'risk';
 
 /** A new reason does not compile until it has a row here, unless it is a gap: those are in `LASTING`. */
 const EFFECTS: Readonly<Partial<Record<Code, Effect>>> = {
+  clusterReplaced: 'failure',
   emptied: 'failure',
   onlyCopy: 'failure',
   otherCluster: 'failure',

@@ -1,6 +1,6 @@
-import { fixedBy } from '../advice';
+import { advise, commandPart, fixedBy } from '../advice';
 import type { BackupList } from '../backups/backupList';
-import { otherClusterAdvice, otherClusterText } from '../backups/otherCluster';
+import { confirmCommand, otherClusterAdvice, otherClusterText } from '../backups/otherCluster';
 
 /** The verdict's reason if a location has the copies of another cluster, and the new one is not confirmed. */
 export function otherClusterReason({ observed }: Pick<BackupList, 'observed'>, cluster: string) {
@@ -12,5 +12,17 @@ export function otherClusterReason({ observed }: Pick<BackupList, 'observed'>, c
     text: otherClusterText(cluster, copy),
     // The backup asks whether this cluster replaces the other.
     ...fixedBy(otherClusterAdvice(cluster, copy), { type: 'restore', id: copy.id }, 'backUp'),
+  } as const;
+}
+
+/** The verdict's reason if the backups are not of the cluster that responds now. Only the user knows whether it replaces theirs. */
+export function replacedReason(id: string, cluster: string) {
+  const restore = { type: 'restore', id } as const;
+  const next = advise`If it replaces a lost cluster, run ${commandPart(restore)}. To keep it as it is, run ${confirmCommand(cluster)}. If the address is wrong, correct it.`;
+  return {
+    code: 'clusterReplaced',
+    label: 'backups are of another cluster',
+    text: 'The cluster at this address is a different one, or was set up again. It has no backup of its own.',
+    ...fixedBy(next, restore, 'backUp', 'openConfiguration'),
   } as const;
 }

@@ -16,7 +16,7 @@ import { copyReasons } from './copyReasons';
 import { keysChangedReason, unopenedReason } from './keyReasons';
 import { ADD_SERVER, awaitedRestoreAdvice, madeElsewhereReason } from './madeElsewhere';
 import { notRunningReason } from './notRunning';
-import { otherClusterReason } from './otherClusterReason';
+import { otherClusterReason, replacedReason } from './otherClusterReason';
 import {
   backupsIn,
   extraExportPlaces,
@@ -72,6 +72,7 @@ export interface VerdictReason extends Fixable {
     | 'unverified'
     | 'onlyCopy'
     | 'otherCluster'
+    | 'clusterReplaced'
     | 'rehearsalFailed'
     | ProtectionCode
     | 'unfinishedRestore'
@@ -174,7 +175,7 @@ export function verdictOf<B extends PolicyBackup>(
   const failedTests = testFailedReasons(observed, now);
   const reasons = applicableEntries<VerdictReason>([
     unfinished,
-    other,
+    other ?? (observed.replacedSince === backup.id && replacedReason(backup.id, cluster.name)),
     ...list.unknown.filter(isOwnStorage).map((part) => unreadableReason(part, cluster)),
     ...lost,
     observed.mayLackData === backup.id && lostDataReason(backup.id),

@@ -53,7 +53,7 @@ async function confirmChange(
       inline: `To back up this cluster from now on, type "${cluster}"`,
       summary: [message],
       mustRead: [
-        'If that is a mistake, correct the connection first.',
+        'Cancel if the address is wrong, or to restore it first.',
         'The last backup of the previous cluster will be pinned.',
       ],
       accept: 'Back Up New Cluster',

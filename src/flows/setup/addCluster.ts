@@ -17,13 +17,25 @@ import {
   nameRow,
   offersEncryption,
   proposeData,
-  withPassphrase,
 } from './entryRows';
-import { relayedNodesText, statusOf } from './lookAtData';
+import { relayedNodesText, statusOf, withEntry } from './lookAtData';
+import { previousOf } from './proposal';
 import { backUpAndStart, protectCluster, type Protection, whileAdded } from './protectCluster';
 import { completeLocation, protectionRows, withSharedSettings } from './protectionRows';
+import {
+  previousRow,
+  replacesRemoved,
+  withPreviousPassphrase,
+  withRemovedName,
+} from './recognizeCluster';
+import {
+  findRunningSchedules,
+  giveLackingSecrets,
+  lackingSecretsText,
+  type RunningSchedules,
+} from './runningSchedules';
 import { saveProposal } from './saveProposal';
-import { reviewProposal } from './summary';
+import { type Acceptance, reviewProposal } from './summary';
 import { Wizard } from './wizard';
 
 const ADD_AND_BACK_UP = { label: 'Add and Back Up Now', backsUp: true };
@@ -46,10 +58,12 @@ export async function addCluster(caller: AddingCaller, protection: Protection): 
   }
   const proposed = await propose(caller, connected);
   const { proposal, backsUp } = caller.dialog.canAsk
-    ? await review(caller, proposed)
+    ? await reviewAndPrepare(caller, proposed)
     : { proposal: proposed, backsUp: false };
   const config = await saveProposal(caller, proposal);
-  const { name, backupFolder } = config;
+  const { name, file, backupFolder } = config;
+  if (previousOf(proposal)?.entry)
+    await succeeds(caller.machine.call('forgetRemovedCluster', { name, file }));
   // If this fails, the first backup is also compared with the copies of other machines.
   await succeeds(caller.machine.call('recordNewCluster', { name, backupFolder }));
   await caller.showAdded(config, proposal, { backsUp });
@@ -117,8 +131,10 @@ async function propose(
   const entry = { connection, encryptsByDefault };
   const cluster = { name, file: firstFile(caller), system, entry, tested, seen: {} };
   if (dialog.canAsk) {
-    const withData = await proposeData(caller, cluster);
-    return withSharedSettings(caller, { ...withData, schedule: { timeZone } });
+    const withData = await proposeData(caller, await withRemovedName(caller, cluster));
+    const isRelayDeclined = previousOf(withData)?.entry?.['relay'] === false;
+    const decided = isRelayDeclined ? withEntry(withData, { relay: false }) : withData;
+    return withSharedSettings(caller, { ...decided, schedule: { timeZone } });
   }
   const nodes = relayedNodesText(cluster);
   if (nodes !== undefined) {
@@ -129,16 +145,33 @@ async function propose(
   return proposeData(caller, cluster);
 }
 
-function review(caller: AddingCaller, proposed: NewCluster) {
+async function reviewAndPrepare(caller: AddingCaller, proposed: NewCluster) {
+  const running = await findRunningSchedules(caller);
+  const accepted = await review(caller, proposed, running);
+  await giveLackingSecrets(caller, running, accepted.proposal);
+  return accepted;
+}
+
+function acceptances(cluster: NewCluster): [Acceptance, ...Acceptance[]] {
+  if ('error' in cluster.tested) return [ONLY_ADD];
+  return replacesRemoved(cluster) ? [ONLY_ADD, ADD_AND_BACK_UP] : [ADD_AND_BACK_UP, ONLY_ADD];
+}
+
+function review(caller: AddingCaller, proposed: NewCluster, running: RunningSchedules) {
   return reviewProposal<NewCluster>(
     caller,
     {
       heading: (cluster) => ({ title: cluster.name, note: testText(cluster) }),
-      acceptances: ({ tested }) => ('error' in tested ? [ONLY_ADD] : [ADD_AND_BACK_UP, ONLY_ADD]),
+      acceptances,
       rows: (cluster, config) => [
+        previousRow(caller, cluster),
         ...dataRows(caller, cluster, config),
         offersEncryption(cluster.system) && encryptionRow(caller, cluster, config),
-        ...protectionRows(caller, cluster, config),
+        ...protectionRows(caller, cluster, config).map((row) =>
+          row.label === 'Schedule'
+            ? { ...row, details: [lackingSecretsText(running, config, cluster.system)] }
+            : row,
+        ),
         nameRow(caller, cluster),
         connectionRow(caller, cluster, config),
         caller.files.length > 1 && fileRow(caller, cluster),
@@ -146,7 +179,7 @@ function review(caller: AddingCaller, proposed: NewCluster) {
       async complete(cluster) {
         const located = await completeLocation(caller, cluster);
         if (!located.isComplete) return located;
-        return completeData(caller, await withPassphrase(caller, located.proposal));
+        return completeData(caller, await withPreviousPassphrase(caller, located.proposal));
       },
     },
     proposed,

@@ -2,13 +2,13 @@ import type { BackupList } from '../../core/backups/backupList';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { SecretLookup } from '../../core/config/secrets';
 import { backupsIn, prunedStorages } from '../../core/policy/prunedStorages';
-import { hasRetentionLimits } from '../../core/retention/decide';
+import { decideRetention, hasRetentionLimits } from '../../core/retention/decide';
 import { fieldsToKeep } from '../../core/retention/keepExisting';
 import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
 import { verdictSourcesOf } from '../../runtime/cluster/verdictSources';
 import { counted } from '../../text/figures';
 import { readClusters, type SetupCaller } from './caller';
-import { type Proposal, readProposed, typedSecretsOf } from './proposal';
+import { previousOf, type Proposal, readProposed, typedSecretsOf } from './proposal';
 
 /** Widens the retention of a proposal until it keeps the backups that its cluster has, wherever they are stored. */
 export async function withExistingKept<P extends Proposal>(
@@ -33,7 +33,13 @@ export async function withExistingKept<P extends Proposal>(
   const list = await listBackups(caller, proposal, config);
   const [storage] = prunedStorages(system.capabilities.modes, policy);
   const backups = backupsIn(storage, list.backups);
-  const needed = fieldsToKeep(policy, backups, new Date());
+  const now = new Date();
+  const unpruned = backups.filter(({ copyOnly }) => copyOnly !== 'deleted');
+  // The user has chosen the policy of a removed cluster, so it needs no room, as long as it deletes nothing at once.
+  const isPrevious =
+    previousOf(proposal)?.entry?.['policy'] !== undefined &&
+    decideRetention(policy, unpruned, now).decisions.every(({ keptBy }) => keptBy.length > 0);
+  const needed = isPrevious ? {} : fieldsToKeep(policy, backups, now);
   // The limits for manual backups of a configured cluster are the user's.
   const fields = entry ? needed : { ...(needed.schedules && { schedules: needed.schedules }) };
   const unlisted = list.unknown.find(({ what }) => what === 'backupFolder' || what === 'location');

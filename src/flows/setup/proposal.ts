@@ -10,6 +10,7 @@ import {
 } from '../../core/config/edit';
 import { readPolicy } from '../../core/config/editPolicy';
 import type { ClusterConfig } from '../../core/config/parse';
+import { type RemovedCluster, withoutConnection } from '../../core/config/removedCluster';
 import { passphraseSecretName } from '../../core/config/secrets';
 import { nodeAt, parseJsonc } from '../../core/config/textFile';
 import type { ListEdit, SystemDefinition } from '../../core/ports';
@@ -57,9 +58,18 @@ export interface Proposal {
   recipients?: readonly NewRecipient[];
   /** The fields of the policy that keep the cluster's backups. `key` says what they were worked out for. */
   existing?: { key: string; fields: Retention } | undefined;
+  /** A new entry starts with the settings of the one that has its name. */
+  removed?: readonly RemovedCluster[];
 }
 
 export type NewProposal = Proposal & { entry: NewEntry };
+
+/** Returns the removed cluster whose place a new one takes. */
+export function previousOf({ name, file, removed }: Proposal): RemovedCluster | undefined {
+  return removed?.find(
+    (cluster) => cluster.name === name && (!cluster.entry || cluster.file === file),
+  );
+}
 
 /** Returns the text of a configuration with a proposal. */
 export function withProposal(before: string, proposal: Proposal): string {
@@ -108,20 +118,25 @@ export function ownEncryption(text: string, entry: NewEntry): EncryptionAnswer |
   return { kind: entry.encryptsByDefault ? 'passphrase' : 'none' };
 }
 
-function withEntry(before: string, { name, system, entry }: NewProposal): string {
+function withEntry(before: string, proposal: NewProposal): string {
+  const { name, system, entry } = proposal;
   const { connection, relay, pause, folderEdits = [] } = entry;
-  const encryption = ownEncryption(before, entry);
+  const previous = withoutConnection(previousOf(proposal)?.entry ?? {}, system);
+  const answer = 'encryption' in previous ? entry.encryption : ownEncryption(before, entry);
+  const encryption = answer ? encryptionField(name, answer) : previous['encryption'];
   const hasPassphrase =
     encryption === undefined
       ? sharedField(before, ['encryption', 'passphrase']) !== undefined
-      : encryption.kind === 'passphrase';
+      : Object.hasOwn(encryption ?? {}, 'passphrase');
+  const incremental =
+    entry.incremental === false ? undefined : previous['incremental'] || entry.incremental;
   const fields = {
     system: system.id,
+    ...previous,
     ...connectionFields(name, connection),
-    ...defined({ encryption: encryption && encryptionField(name, encryption) }),
-    ...defined({ relay }),
+    ...defined({ encryption, relay }),
     ...(pause !== undefined && { pause: pause ? undefined : false }),
-    ...(entry.incremental && hasPassphrase && { incremental: true }),
+    incremental: hasPassphrase ? incremental : undefined,
   };
   return folderEdits
     .map((edit) => ({ ...edit, path: ['clusters', name, ...edit.path] }))

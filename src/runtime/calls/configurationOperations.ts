@@ -10,6 +10,11 @@ import type { RecoveryAnswers } from '../newMachine/recoveredCluster';
 import { changeConfigFile, readConfigText } from '../setup/configFiles';
 import { findNewClusters } from '../setup/findNewClusters';
 import { parseWithTypes } from '../setup/parseWithTypes';
+import {
+  findRemovedClusters,
+  forgetRemovedCluster,
+  recordRemovedCluster,
+} from '../setup/removedClusters';
 import type { Runtime } from './runtime';
 import { openNewClusters } from '../storage/newClusters';
 import { countAsScheduled } from '../setup/countAsScheduled';
@@ -75,6 +80,9 @@ export function createConfigurationOperations({ options: { env } }: Runtime) {
     },
 
     countAsScheduled,
+    findRemovedClusters,
+    recordRemovedCluster,
+    forgetRemovedCluster,
 
     recordNewCluster: ({ name, backupFolder }: { name: string; backupFolder: string }) =>
       openNewClusters(userFolders(process.env).state, backupFolder).add(name),

@@ -8,6 +8,7 @@ import { type LastStatus, readLastStatus, writeLastStatus } from '../../backupFo
 import { withFileTimeout } from '../../host/fs/smallFile';
 import { readRunners } from '../../backupFolder/runners';
 import { type Backup, filesInFolder, isStored, isUsableFile } from '../../core/backups/backup';
+import { isReplacedSince } from '../../core/backups/otherCluster';
 import { newestRestorable } from '../../core/backups/restorable';
 import type { ClusterConfig } from '../../core/config/parse';
 import { messageOf, throwIfCancelled } from '../../core/errors';
@@ -65,6 +66,8 @@ export async function readObservations(
       cluster.policy?.schedules && (await readLastScheduled(folder).catch(() => undefined)),
     keys,
     otherCluster,
+    replacedSince:
+      backup && isReplacedSince(backup, backups, status?.origin) ? backup.id : undefined,
     awaitsRestore,
     madeElsewhere,
     lowSpace,

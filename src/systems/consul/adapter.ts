@@ -11,6 +11,7 @@ import { chooseAgent } from './api/chooseAgent';
 import { ConsulClient } from './api/client';
 import type { ConsulConnections } from './connections';
 import { countClusterObjects, toInventory } from './inventory';
+import { readClusterId } from './origin';
 import { readStatus } from './status';
 import { testSnapshotAccess } from './testAccess';
 import type { WholeRestore } from './restore/wholeRestore';
@@ -33,9 +34,10 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
   }
 
   readonly status: WholeAdapter['status'] = async ({ signal }) => {
-    const all = await readStatus(await this.#defaultClient(signal), signal);
-    const { healthView: _, index: __, serverIds: ___, ...status } = all;
-    return status;
+    const client = await this.#defaultClient(signal);
+    const { healthView: _, index: __, serverIds, ...status } = await readStatus(client, signal);
+    const origin = { ...(await readClusterId(client, status, signal)), servers: serverIds.join() };
+    return status.leader === undefined ? status : { ...status, origin };
   };
 
   readonly testAccess = async (_mode: unknown, { signal }: RunContext): Promise<void> =>

@@ -15,7 +15,7 @@ import {
   readLoginMethods,
   withLoginMethods,
 } from './loginMethods';
-import { isSameCluster, originOf } from './origin';
+import { isSameCluster, originOf, readClusterId } from './origin';
 import type { LoginMethod } from './api/apiSchemas';
 import type { ConsulClient } from './api/client';
 import { timeTransfer, withExplainedError } from './api/transferLimit';
@@ -75,7 +75,7 @@ export async function startBackup(
       notes.push('The health of the servers is unknown: the token lacked operator = "read".');
     }
     const size = Number(reply.headers['content-length']);
-    const origin: Record<string, string> = {};
+    const origin: Record<string, string> = await readClusterId(client, status, context.signal);
     // A rescue without a leader is never refused.
     const isCompared = previous?.source !== undefined && status.health !== 'noLeader';
     const source: BackupSource = {

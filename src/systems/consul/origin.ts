@@ -1,4 +1,7 @@
+import * as z from 'zod';
+import { unlessCancelled } from '../../core/errors';
 import type { SnapshotReport } from '../../core/ports';
+import type { ConsulClient } from './api/client';
 
 type Origin = Readonly<Record<string, string>>;
 
@@ -7,7 +10,26 @@ const STORED_TYPES = ['KVS', 'ACLToken', 'ACLPolicy', 'ConfigEntry', 'Intention'
 /** Services without an agent disappear also after a restore. */
 const ALL_TYPES = [...STORED_TYPES, 'ServiceName'];
 
-/** Consul has no cluster ID, so a backup records what shows a new start. */
+const rootsSchema = z.object({ TrustDomain: z.string().max(200).optional() });
+
+/**
+ * Returns an ID that outlasts the servers, unless the service mesh is off. The trust domain is in a snapshot, needs no
+ * token, and is shared by federated datacenters (developer.hashicorp.com/consul/api-docs/connect/ca).
+ */
+export async function readClusterId(
+  client: ConsulClient,
+  { datacenter, leader }: { datacenter?: string; leader?: string },
+  signal: AbortSignal,
+): Promise<{ clusterId?: string }> {
+  if (datacenter === undefined || leader === undefined) return {};
+  const request = { purpose: 'report its trust domain', signal };
+  const roots = await client
+    .json('/v1/connect/ca/roots', rootsSchema, request)
+    .catch(unlessCancelled(() => undefined));
+  return roots?.TrustDomain ? { clusterId: `${datacenter}.${roots.TrustDomain}` } : {};
+}
+
+/** Not every Consul has an ID, so a backup records what shows a new start. */
 export function originOf({
   identity,
   servers = [],

@@ -191,6 +191,7 @@ export async function readStatus(
     return {
       ...common,
       ...existing,
+      ...(manager.clusterId && { origin: { clusterId: manager.clusterId } }),
       ...(unreached.length > 0 && { unreachedNodes: unreached }),
       ...swarmHealth(reached, nodeList),
     };

@@ -20,6 +20,7 @@ import { enableSchedules } from '../settings';
 import type { ProblemNode } from '../tree/nodes';
 import { chooseCluster, chooseMachine, type ClusterArgument } from '../commands/choose';
 import { OPEN_CONFIG, filterOf } from '../commands/filters';
+import { runCommand } from '../commands/runCommand';
 import { notify } from '../ui/messages/notify';
 
 /** Opens the configuration file of the selected cluster or problem, or one that the user picks. */
@@ -41,35 +42,35 @@ export async function openConfig(
   await showConfigFile(picked);
 }
 
-/** *Remove Cluster…*: removes the entry from the configuration. Backups and secrets are kept. */
+/** *Remove Cluster…*: removes the entry from the configuration. Backups, settings and secrets are kept. */
 export async function removeCluster(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to remove');
   const { name, file, backupFolder } = entry.config;
   const { length } = backupsInFolder(entry);
-  const backups = length === 1 ? 'backup and its ' : `${length} backups and its `;
+  const mirror = services.store.mirrorOf(entry);
+  // Its machine has lost the entry.
+  const isMissing = mirror?.missing.some(({ key }) => key === entry.key) === true;
+  const backups = length === 0 ? '' : `${counted(length, 'backup')} and its `;
   await services.ui.confirm({
     message: `Remove cluster "${name}" from ${entry.server ?? 'the configuration'}?`,
-    detail: `Its ${length === 0 ? '' : backups}stored secrets are kept.\nThe cluster itself is not changed.`,
-    more: `Configuration: ${file}\nBackup folder: ${backupFolder}\nTo use the backups and secrets, add the cluster again under this name.`,
+    detail: `Its ${backups}${isMissing ? 'secrets' : 'settings'} are kept.\nTo use them, add it again. The cluster is not changed.`,
+    more: `Configuration: ${file}\nBackup folder: ${backupFolder}\nNo new backups are made. Copies and stored secrets are kept too.`,
     accept: 'Remove Cluster',
   });
-  const mirror = services.store.mirrorOf(entry);
-  if (mirror?.missing.some(({ key }) => key === entry.key)) {
+  if (isMissing) {
     mirror.removeMissing(entry);
     return;
   }
-  let before = '';
-  let after = '';
-  await changeConfigText(services, configFileOf(entry), (text) => {
-    [before, after] = [text, editConfig(text, ['clusters', name], undefined)];
-    return after;
-  });
+  const { removeCluster: remove } = await import('../../flows/setup/removeCluster');
+  const undo = await remove(
+    {
+      machine: services.machines.of(entry),
+      changeConfig: (_file, change) => changeConfigText(services, configFileOf(entry), change),
+    },
+    entry.config,
+  );
   void services.ui.info(`Removed ${name} from the configuration.`, 'Undo').then(async (answer) => {
-    if (answer === undefined) return;
-    // Undo only if the file has not changed since, so that later edits are not lost.
-    await changeConfigText(services, configFileOf(entry), (text) =>
-      text === after ? before : text,
-    );
+    if (answer !== undefined) await runCommand(services, commands.removeCluster, undo);
   });
 }
 

@@ -46,7 +46,7 @@ export async function secretVariables(
     const name = secretVariable(need.reference.secret);
     if ((variables[name] ??= value) !== value) {
       throw editorErrors.secretsDiffer({
-        message: `Different secrets have the name "${need.reference.secret}", but an agent reads only one.`,
+        message: `Different secrets have the name "${need.reference.secret}", but schedules in the background can use only one.`,
       });
     }
     const previousName = previousValuesVariable(name);
@@ -67,7 +67,8 @@ export function bucketVariables(
   if (keys === undefined) return {};
   if (all.some((one) => one?.secretAccessKey !== keys.secretAccessKey)) {
     throw editorErrors.secretsDiffer({
-      message: 'The buckets have different keys, but an agent reads only one pair.',
+      message:
+        'The buckets have different keys, but schedules in the background can use only one pair.',
       next: 'Put the keys into profiles in ~/.aws/credentials, and add "profile=NAME" to the address of each bucket.',
     });
   }

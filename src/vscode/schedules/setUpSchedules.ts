@@ -137,7 +137,9 @@ function setupDialog(file: string, userConfigFile: string, outdated: readonly st
   const isUpdate = outdated.length > 0;
   return {
     ...fitDialog(
-      isUpdate ? 'Update the secrets of the agent?' : 'Run the schedules in the background?',
+      isUpdate
+        ? 'Give the current secrets to the schedules?'
+        : 'Run the schedules in the background?',
       [
         'Passphrases, tokens and keys are copied to an unencrypted file on this machine, which only you can read.',
       ],

@@ -57,7 +57,8 @@ describe('The assistant’s tools @repeatable', function () {
     const { headers, body } = await httpRequest(`${consul.address}/v1/kv/?recurse`);
     const entries = await readdir(backupFolder, { recursive: true, withFileTypes: true });
     const files = entries
-      .filter((one) => one.isFile())
+      // Each health check records its answer.
+      .filter((one) => one.isFile() && !one.name.startsWith('.schedule.json.status'))
       .map((one) => join(one.parentPath, one.name));
     const digest = async (file: string) =>
       `${file} ${createHash('sha256')

@@ -255,6 +255,36 @@ describe('init, on a machine without an outside connection', function () {
     assert.equal(again.code, 0, again.text);
   });
 
+  it('recognizes a removed cluster at another address, and proposes its name and settings', async () => {
+    const env = { CLUSTER_BACKUP_SECRET_BERLIN_PASSPHRASE: PASSPHRASE };
+    const settings = {
+      encryption: { passphrase: { secret: 'berlin.passphrase' } },
+      policy: { at: '04:30', schedules: [{ interval: '1d', count: 3 }] },
+    };
+    const berlin = { system: 'consul', address: 'http://localhost:8500', ...settings };
+    await mkdir(dirname(file), { recursive: true });
+    await writeFile(
+      file,
+      JSON.stringify({ clusters: { berlin: { ...berlin, token: { env: 'TOKEN' } } } }),
+    );
+    assert.equal((await run(['backup', 'berlin'], { ...env, TOKEN })).code, 0);
+    const removal = await run(['manage', 'remove', 'berlin', '--yes']);
+    assert.match(removal.text, /run "cluster-backup init berlin"/);
+    for (const args of [['init'], ['init', 'berlin']]) {
+      const { code, text } = await run(args, { CONSUL_HTTP_TOKEN: TOKEN }, [
+        [/Select a cluster \[1\]: /, ''],
+        [/Added before +berlin has 1 backup[^]*change it \[1\]: /, 'add without a backup'],
+        [/passphrase for .*"berlin".*: /i, PASSPHRASE],
+        [/Start the schedule.*: /, 'no'],
+      ]);
+      assert.equal(code, 0, text);
+      assert.partialDeepStrictEqual(await clusters(), {
+        berlin: { ...settings, address: ADDRESS },
+      });
+      await run(['manage', 'remove', 'berlin', '--yes']);
+    }
+  });
+
   it('refuses a typed passphrase that a variable would override', async () => {
     const env = {
       ENGINE_SOCKET: engine.socket,

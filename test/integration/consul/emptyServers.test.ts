@@ -41,7 +41,11 @@ describe('Consul: empty servers in place of lost ones', function () {
     await consul.waitForLeader();
     assert.match(await printed('backup', 'prod'), new RegExp(`core.otherCluster.*${good}`));
     assert.match(await printed('status'), new RegExp(`${good}.*another cluster`));
-    assert.match(await printed('restore', 'prod', '--yes'), new RegExp(`Restored .*${good}`));
+    const atRisk = await printed('status', 'prod');
+    assert.match(atRisk, new RegExp(`At risk: backup ${good}.* is of another cluster`));
+    assert.ok(atRisk.includes(`cluster-backup restore ${good}`), atRisk);
+    assert.match(await printed('restore', good, '--yes'), new RegExp(`Restored .*${good}`));
+    assert.match(await printed('status', 'prod'), new RegExp(`Restorable from backup ${good}`));
     const restored = await backUp();
 
     await replace(0);
@@ -51,6 +55,21 @@ describe('Consul: empty servers in place of lost ones', function () {
     await backUp();
     await consul.stopServer(0);
     assert.match(await printed('repair', 'prod'), /start empty ones/);
+  });
+
+  it("knows the cluster by its service mesh after a restore with Consul's own API", async () => {
+    await start({ config: { connect: { enabled: true } } });
+    const hasMesh = async () => {
+      const { body } = await consul.request('GET', '/v1/connect/ca/roots');
+      return /"TrustDomain": ?"\w/.test(body.toString()) || undefined;
+    };
+    await waitFor('the service mesh', hasMesh, { timeoutMs: 60_000 });
+    const { backup } = outputSchemas.create.parse(await at.json(['backup', 'prod']));
+    await replace(0);
+    await consul.waitForLeader();
+    assert.match(await printed('status', 'prod'), /is of another cluster/);
+    await requestOk(consul, 'PUT', '/v1/snapshot', await readFile(backup.path));
+    assert.match(await printed('status', 'prod'), /Restorable from/);
   });
 
   it('blocks a restore without a token', async () => {

@@ -12,6 +12,8 @@ const VERDICT_REASONS: Record<Exclude<VerdictReason['code'], ProtectionCode>, st
   damaged: "The newest backup is damaged, or its platform reports that it can't be restored",
   unverified: 'The only backups were never verified, or the platform has not finished them',
   onlyCopy: 'The only intact file of the backup is a copy',
+  clusterReplaced:
+    'The address leads to another cluster than that of the backup, or to a rebuilt one',
   otherCluster: 'A location has the copies of another cluster with this name',
   rehearsalFailed: 'The [rehearsal](../rehearsals.md) of the backup has failed',
   unfinishedRestore: 'A restore of data is running, or [did not finish](../unfinished-restore.md)',

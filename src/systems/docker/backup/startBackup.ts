@@ -157,6 +157,7 @@ function streamBackup(
     stream,
     checker,
     ...defined({ systemVersion: plan.version, folders: plan.folders }),
+    ...(plan.manifest.swarm?.id && { origin: { clusterId: plan.manifest.swarm.id } }),
     get size() {
       return plan.size();
     },

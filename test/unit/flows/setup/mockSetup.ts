@@ -63,6 +63,8 @@ export function mockSetup({ system, fields, answers, status, ...options }: MockS
     machine: mockMachine({
       parseConfiguration: ({ file, text }: { file: string; text: string }) =>
         parseWithTypes(text, file, '/backups'),
+      findRemovedClusters: () => [],
+      forgetRemovedCluster: () => undefined,
       recordNewCluster: () => undefined,
       clusterBackups: () => ({ backups: [], unknown: [] }),
       surveyFolders: () => [],

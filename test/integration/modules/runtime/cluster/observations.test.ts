@@ -3,7 +3,7 @@ import { mkdir, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { generateKey } from 'openpgp';
-import { backupOfFile } from '../../../../../src/core/backups/backup';
+import { type Backup, backupOfFile } from '../../../../../src/core/backups/backup';
 import type { ClusterStatus } from '../../../../../src/core/model/model';
 import type { DecryptionSecrets, EncryptionRequest } from '../../../../../src/core/ports';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
@@ -45,6 +45,20 @@ describe('What is observed for a verdict', function () {
     it('does not compare the keys of another cluster', async () => {
       const { keys } = await after(1, { origin: { clusterId: 'b', keys: 'new' } });
       assert.equal(keys?.ofCluster, undefined);
+    });
+
+    it('finds another cluster, unless a restore has put it in the place of the first', async () => {
+      const replacedWith = async (...backups: Backup[]) =>
+        (await readObservations(cluster(), backups, NOW)).replacedSince;
+      const safetyOf = (clusterId: string) =>
+        backupOfFile(made(3, { source: { clusterId }, origin: { kind: 'safety' } }));
+      const restored = { ...backup, restored: new Date(hoursAgo(2)).getTime() };
+      assert.equal((await after(1, { origin: { clusterId: 'a' } })).replacedSince, undefined);
+      assert.equal((await after(1, { origin: { servers: 'x' } })).replacedSince, undefined);
+      assert.equal((await after(1, { origin: { clusterId: 'b' } })).replacedSince, backup.id);
+      assert.equal(await replacedWith(restored), undefined);
+      assert.equal(await replacedWith(safetyOf('b'), backup), undefined);
+      assert.equal(await replacedWith(safetyOf('a'), restored), backup.id);
     });
 
     it('replaces a damaged record, and creates no folder', async () => {
