@@ -71,7 +71,7 @@ describe('the lock of a backup folder with several processes', function () {
     const heart = join(folder, 'prod', '.lock');
     await mkdir(heart);
     const patient = openBackupFolder({ folder, clock, staleMs: 600_000 });
-    await assert.rejects(patient.lock('prod', 'backup'), /elsewhere:1/);
+    await assert.rejects(patient.lock('prod', 'backup'), /on the machine elsewhere/);
     const last = new Date(Date.now() - 601_000);
     await utimes(heart, last, last);
     const lock = await patient.lock('prod', 'backup');
