@@ -162,7 +162,7 @@ async function showDifferences(services: Services, [before, after]: [Side, Side]
     if (label !== undefined) changes.push([label, left, right]);
   }
   cacheComparisonTexts(texts);
-  const title = `${before.title ?? before.name} ↔ ${after.title ?? after.name}: ${changesText(totalDifferences(countByKind(differences)))}${next === undefined ? '' : ', and more'}`;
+  const title = `${before.title ?? before.name} ↔ ${after.title ?? after.name}: ${changesText(totalDifferences(countByKind(differences)), 'object')}${next === undefined ? '' : ', and more'}`;
   await vscode.commands.executeCommand(
     'vscode.changes',
     registerComparison(title, {

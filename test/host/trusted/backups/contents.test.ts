@@ -139,7 +139,10 @@ describe('Browsing a backup @repeatable', function () {
       () => vscode.window.tabGroups.activeTabGroup.activeTab !== undefined,
     );
     const tab = vscode.window.tabGroups.activeTabGroup.activeTab;
-    assert.match(tab?.label ?? '', /before ↔ prod now: 1 added, 1 removed, 1 changed/);
+    assert.match(
+      tab?.label ?? '',
+      /before ↔ prod now: 1 object added, 1 object removed, 1 object changed/,
+    );
   });
 
   it('restores all differing keys of a comparison, but none that the backup lacks', async () => {
