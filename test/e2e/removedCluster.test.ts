@@ -88,7 +88,7 @@ describe('A user who removes a cluster @repeatable', function () {
     await workbench.hideNotifications();
   });
 
-  it('is not told that another cluster under that name is restorable, and can restore into it', async () => {
+  it('is not told that another cluster under that name is restorable, and is led to the restore', async () => {
     await remove();
     await workbench.hideNotifications();
     await connect(other);
@@ -102,10 +102,9 @@ describe('A user who removes a cluster @repeatable', function () {
     await workbench.row('Clusters', /^berlin.*Backups are of another cluster/);
     await workbench.hideNotifications();
     const page = workbench.customEditorFrame();
-    const headline = page.getByText(/At risk: .* is of another cluster/);
+    const headline = page.getByText('At risk: the backups are of another cluster.');
     await workbench.contextMenu('Clusters', /^berlin/, 'Show Cluster Page', headline);
     await workbench.screenshotsInThemes('removed-other-page');
-    await page.getByRole('button', { name: 'Restore…' }).first().click();
-    await workbench.page.locator('.part.editor .tab', { hasText: /Restore/ }).waitFor();
+    await page.getByText(/If it replaces a lost cluster.*Restore…/).waitFor();
   });
 });

@@ -63,7 +63,7 @@ export function verdictHeadline({ state, backupId, ageSeconds, reasons }: Verdic
   if (backupId === undefined) return `${VERDICT_TITLES[state]}.`;
   const made = ageSeconds === undefined ? '' : `, made ${ageText(0, ageSeconds * 1000)}`;
   if (reasons.some(({ code }) => code === 'clusterReplaced'))
-    return `At risk: backup ${backupId}${made && `${made},`} is of another cluster.`;
+    return 'At risk: the backups are of another cluster.';
   if (reasons.some(({ code }) => code === 'rehearsalFailed'))
     return `At risk: backup ${backupId}${made && `${made},`} could not be restored in its rehearsal.`;
   if (state === 'atRisk' && reasons.some(({ code }) => code === 'notReached'))

@@ -42,7 +42,7 @@ describe('Consul: empty servers in place of lost ones', function () {
     assert.match(await printed('backup', 'prod'), new RegExp(`core.otherCluster.*${good}`));
     assert.match(await printed('status'), new RegExp(`${good}.*another cluster`));
     const atRisk = await printed('status', 'prod');
-    assert.match(atRisk, new RegExp(`At risk: backup ${good}.* is of another cluster`));
+    assert.match(atRisk, /At risk: the backups are of another cluster/);
     assert.ok(atRisk.includes(`cluster-backup restore ${good}`), atRisk);
     assert.match(await printed('restore', good, '--yes'), new RegExp(`Restored .*${good}`));
     assert.match(await printed('status', 'prod'), new RegExp(`Restorable from backup ${good}`));
@@ -67,7 +67,7 @@ describe('Consul: empty servers in place of lost ones', function () {
     const { backup } = outputSchemas.create.parse(await at.json(['backup', 'prod']));
     await replace(0);
     await consul.waitForLeader();
-    assert.match(await printed('status', 'prod'), /is of another cluster/);
+    assert.match(await printed('status', 'prod'), /are of another cluster/);
     await requestOk(consul, 'PUT', '/v1/snapshot', await readFile(backup.path));
     assert.match(await printed('status', 'prod'), /Restorable from/);
   });

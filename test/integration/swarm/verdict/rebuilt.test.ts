@@ -23,7 +23,7 @@ describe('Docker Swarm: the verdict of a swarm that was set up again', function 
     await initSwarm();
     const atRisk = await status();
     const [, id = ''] =
-      /is of another cluster.*cluster-backup restore (\w+)/.exec(atRisk) ?? assert.fail(atRisk);
+      /are of another cluster.*cluster-backup restore (\w+)/.exec(atRisk) ?? assert.fail(atRisk);
     assert.equal((await at.run(['restore', id, '--yes'])).code, 0);
     assert.match(await status(), /Restorable from/);
   });
