@@ -24,6 +24,7 @@ import { licenceNeeds } from '../shared/raft/licence';
 import { advise, terminalCommand } from '../../core/advice';
 
 interface SnapshotResponse {
+  identity: { clusterId?: string };
   status: ConsulStatus;
   reply: HttpReply;
   loginMethods: ListedLoginMethods;
@@ -56,11 +57,12 @@ export async function startBackup(
   const storedIndex = previous?.snapshot?.index ?? 0;
   const sendRequest = stale ? requestFromAnyServer : requestFromLeader;
   const explain = timeTransfer(context);
-  const { status, reply, loginMethods, leftOut } = await sendRequest(client, context).catch(
-    (error: unknown) => {
-      throw explain(error);
-    },
-  );
+  const { status, reply, loginMethods, leftOut, identity } = await sendRequest(
+    client,
+    context,
+  ).catch((error: unknown) => {
+    throw explain(error);
+  });
   try {
     if (!stale) assertKnownLeader(reply, target.where);
     const { notes, incomplete }: DataAge = stale
@@ -75,7 +77,7 @@ export async function startBackup(
       notes.push('The health of the servers is unknown: the token lacked operator = "read".');
     }
     const size = Number(reply.headers['content-length']);
-    const origin: Record<string, string> = await readClusterId(client, status, context.signal);
+    const origin: Record<string, string> = { ...identity };
     // A rescue without a leader is never refused.
     const isCompared = previous?.source !== undefined && status.health !== 'noLeader';
     const source: BackupSource = {
@@ -141,16 +143,17 @@ function requestFromLeader(client: ConsulClient, context: RunContext): Promise<S
 
 async function requestSnapshot(
   client: ConsulClient,
-  { version }: ConsulStatus,
+  status: ConsulStatus,
   stale: boolean,
   context: RunContext,
 ): Promise<Omit<SnapshotResponse, 'status'>> {
   const { signal } = context;
   const { methods, ...loginMethods } = await readLoginMethods(
     client,
-    (names) => mayBeLeftOut(names, version),
+    (names) => mayBeLeftOut(names, status.version),
     { stale, signal },
   );
+  const identity = await readClusterId(client, status, signal);
   context.progress({ phase: 'Waiting for the cluster to make a snapshot' });
   const request = () =>
     client.stream('/v1/snapshot', {
@@ -162,7 +165,7 @@ async function requestSnapshot(
     });
   // A snapshot begins with its size, so an earlier one has to show what will be added.
   const leftOut = methods.length === 0 ? [] : await missingIn(await request(), methods);
-  return { reply: await request(), loginMethods, leftOut };
+  return { reply: await request(), loginMethods, leftOut, identity };
 }
 
 async function missingIn({ body }: HttpReply, methods: LoginMethod[]): Promise<LoginMethod[]> {
