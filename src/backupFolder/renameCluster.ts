@@ -29,43 +29,65 @@ export async function renameCluster(
   const root = backupFolder.location;
   const ids = join(root, KNOWN_IDS_FOLDER);
   if (!(await backupFolder.clusters()).includes(from)) return 'empty';
-  const locks: BackupFolderLock[] = [];
   // Only the letter case changes, on a file system that ignores it.
   const isSameFolder = samePath(join(root, from), join(root, to));
-  try {
-    locks.push(await backupFolder.lock(from, 'rename'));
-    locks.push(await backupFolder.lock(from, 'rename', 'check'));
-    for (const one of locations) locks.push(await backupFolder.lock(from, 'rename', 'copy', one));
-    if (!isSameFolder) {
-      locks.push(await backupFolder.lock(to, 'rename'));
-      const last = (await readRenames(root)).findLast((one) => one.from === to || one.to === to);
-      const hasBegun = last?.from === from;
-      const older = (await backupFolder.list(to)).filter(
-        ({ manifest }) => Date.parse(manifest.finished) < Date.parse(at),
-      );
-      if (!hasBegun && older.length > 0 && (await backupFolder.list(from)).length > 0)
-        return 'taken';
-      if (!hasBegun) await addRename(root, renamed);
-      for (const parent of [ids, root]) await moveEntries(join(parent, from), join(parent, to));
-      await hideFromGit(root, to);
-    }
-  } catch (error) {
+  const move = async () => {
+    const last = (await readRenames(root)).findLast((past) => past.from === to || past.to === to);
+    const hasBegun = last?.from === from;
+    const older = (await backupFolder.list(to)).filter(
+      ({ manifest }) => Date.parse(manifest.finished) < Date.parse(at),
+    );
+    if (!hasBegun && older.length > 0 && (await backupFolder.list(from)).length > 0) return false;
+    if (!hasBegun) await addRename(root, renamed);
+    for (const parent of [ids, root]) await moveEntries(join(parent, from), join(parent, to));
+    await hideFromGit(root, to);
+    return true;
+  };
+  const isMoved = await whileUnused(backupFolder, from, 'rename', locations, async () => {
+    if (isSameFolder) return true;
+    const lock = await backupFolder.lock(to, 'rename');
+    return move().finally(() => lock.release());
+  }).catch((error: unknown) => {
     throw backupFolderError(error, 'Renaming the cluster', join(root, from), 'write');
-  } finally {
-    for (const lock of locks) await lock.release();
-  }
+  });
+  if (!isMoved) return 'taken';
   if (isSameFolder) await rename(join(root, from), join(root, to));
   else await rmdir(join(root, from)).catch(() => undefined);
   return 'moved';
 }
 
-/** The data of incremental backups comes first, and each file before its manifest. No backup is replaced. */
+/** Runs `work` while nothing else writes, verifies or copies a cluster's backups. @throws `vault.locked` */
+export async function whileUnused<T>(
+  backupFolder: BackupFolder,
+  cluster: string,
+  purpose: string,
+  locations: readonly string[],
+  work: () => Promise<T>,
+): Promise<T> {
+  const locks: BackupFolderLock[] = [];
+  try {
+    locks.push(await backupFolder.lock(cluster, purpose));
+    locks.push(await backupFolder.lock(cluster, purpose, 'check'));
+    for (const to of locations) locks.push(await backupFolder.lock(cluster, purpose, 'copy', to));
+    return await work();
+  } finally {
+    for (const lock of locks) await lock.release();
+  }
+}
+
+/** Lists a folder without its locks. The data of incremental backups comes first, and each file before its manifest. */
+export async function entriesToMove(folder: string) {
+  return (await readFolder(folder))
+    .filter(({ name }) => !LOCK_FILE.test(name))
+    .sort(
+      (a, b) => Number(b.isDirectory()) - Number(a.isDirectory()) || (a.name < b.name ? -1 : 1),
+    );
+}
+
+/** No backup is replaced. */
 async function moveEntries(from: string, to: string): Promise<void> {
-  const entries = (await readFolder(from)).filter(({ name }) => !LOCK_FILE.test(name));
+  const entries = await entriesToMove(from);
   if (entries.length === 0) return;
-  entries.sort(
-    (a, b) => Number(b.isDirectory()) - Number(a.isDirectory()) || (a.name < b.name ? -1 : 1),
-  );
   await makeFolder(to);
   for (const entry of entries) {
     const [source, target] = [join(from, entry.name), join(to, entry.name)];

@@ -10,6 +10,7 @@ import type { ActivityNode } from './activity/activityTree';
 import type { ProblemNode } from './tree/nodes';
 import { FOCUSED } from './tree/focusedRows';
 import type { ClusterArgument } from './commands/choose';
+import type { SettingName } from '../flows/setup/change/changeSetting';
 import type { SearchRow } from './history/searchRows';
 
 /** @param selected all selected rows, if the command was run on a multiple selection */
@@ -24,6 +25,11 @@ const clusterCommand =
   async (services, argument) => {
     await run(services, argument as ClusterArgument | undefined);
   };
+
+const settingCommand = (setting: SettingName) =>
+  clusterCommand(async (s, a) =>
+    (await import('./status/changeCluster')).changeCluster(s, setting, a),
+  );
 
 const activityCommand =
   (run: (services: Services, node?: ActivityNode) => Promise<void>): Handler =>
@@ -76,6 +82,11 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.removeCluster]: clusterCommand(async (s, a) =>
     (await loadManageCluster()).removeCluster(s, a),
   ),
+  [commands.changeConnection]: settingCommand('connection'),
+  [commands.renameCluster]: settingCommand('name'),
+  [commands.moveBackups]: settingCommand('backupFolder'),
+  [commands.removeLocation]: settingCommand('location'),
+  [commands.removeRecipient]: settingCommand('recipient'),
   [commands.setUpSchedules]: clusterCommand(async (s, a) =>
     (await import('./schedules/setUpSchedules')).setUpSchedules(s, a),
   ),

@@ -10,6 +10,7 @@ const root = join(__dirname, '../../..');
 /** Phrases that confused readers. CONTRIBUTING.md has the words to use instead. */
 const RETIRED = [
   'anew',
+  'Added the recipient',
   'or an agent starts it',
   'all the same',
   'as things stand',

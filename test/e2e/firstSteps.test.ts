@@ -176,12 +176,13 @@ describe('A new user with a Consul cluster @repeatable', function () {
     }
   });
 
-  it('opens the configuration from an error row, and retries a failed backup', async () => {
+  it('offers another address from an error row, and retries a failed backup', async () => {
     await workbench.hideNotifications();
     await configure(prodWith({ address: 'unix:///nobody/consul.sock' }));
     await (await workbench.row(VIEW, /^Not reachable.*nobody/)).click();
-    await workbench.answerNotification('Check that the cluster is running', 'Open Configuration');
-    await workbench.page.locator('.tab.active', { hasText: 'cluster-backup.jsonc' }).waitFor();
+    await workbench.answerNotification('Check that the cluster is running', 'Change Address');
+    await workbench.quickPickItem('unix:///nobody/consul.sock').waitFor();
+    await workbench.page.keyboard.press('Escape');
     await workbench.inlineAction(
       VIEW,
       /^prod/,

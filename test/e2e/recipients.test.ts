@@ -71,7 +71,7 @@ describe('A person adds recipients that only the server can reach @repeatable', 
     smtp.isDown = false;
     await workbench.answerDialog('Try Again');
     await workbench.pick('add this recipient');
-    await workbench.notification('Added the recipient ops@example.com');
+    await workbench.notification('now go to ops@example.com');
     await workbench.screenshot('recipient-added');
     await workbench.pick('Done');
     assert.match(smtp.mails.join(), /prod \(consul\) on web1: test/);

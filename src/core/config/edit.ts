@@ -9,6 +9,7 @@ import {
   parseTree,
 } from 'jsonc-parser';
 import type { ListEdit } from '../ports';
+import { BACKUP_FOLDER_FIELDS, backupFolderFieldFor } from './backupFolderField';
 import { configErrors } from './configErrors';
 import type { Hook } from './hooks';
 import type { PolicyConfig } from './policy';
@@ -87,10 +88,7 @@ function insertOnNewLine(base: string, { offset, length, content }: Edit): strin
  * @throws `config.nameTaken` if the name is already used
  */
 export function addCluster(text: string, name: string, entry: Record<string, unknown>): string {
-  const tree = parseTree(text);
-  if (tree !== undefined && findNodeAtLocation(tree, ['clusters', name]) !== undefined) {
-    throw configErrors.nameTaken({ message: `The file already has a cluster named "${name}".` });
-  }
+  assertNameIsFree(text, name);
   return editConfig(text, ['clusters', name], entry);
 }
 
@@ -104,20 +102,68 @@ export function addRecipient(text: string, cluster: string, hook: Hook): string 
   return editConfig(text, ['clusters', cluster, 'policy', 'heartbeat'], hook.heartbeat);
 }
 
-/** A cluster's own list replaces the file's, so a new one starts with the rows of that. */
+/** @throws `config.invalid` if the file sets one for all its clusters, which no entry can turn off */
+export function removeHeartbeat(text: string, cluster: string): string {
+  if (nodeIn(text, ['policy', 'heartbeat']) === undefined)
+    return editConfig(text, ['clusters', cluster, 'policy', 'heartbeat'], undefined);
+  throw configErrors.invalid({
+    message: 'The heartbeat is set for all clusters of the configuration.',
+    next: 'Open the configuration, and remove "heartbeat" from the "policy" at its top.',
+  });
+}
+
+/** Returns a cluster's list as it is written. Its own list replaces the file's. */
+export function rowsOf(text: string, cluster: string, list: JSONPath): unknown[] {
+  const node = nodeIn(text, ['clusters', cluster, ...list]) ?? nodeIn(text, list);
+  return (node?.children ?? []).map((row): unknown => getNodeValue(row));
+}
+
 function addToList(text: string, cluster: string, list: JSONPath, row: unknown): string {
-  const tree = parseTree(text, [], { allowTrailingComma: true });
   const path = ['clusters', cluster, ...list];
-  const [own, shared] = [path, list].map((at) => tree && findNodeAtLocation(tree, at));
-  if (own !== undefined) return editConfig(text, [...path, -1], row);
-  const inherited = (shared?.children ?? []).map((node): unknown => getNodeValue(node));
-  return editConfig(text, path, [...inherited, row]);
+  if (nodeIn(text, path) !== undefined) return editConfig(text, [...path, -1], row);
+  return editConfig(text, path, [...rowsOf(text, cluster, list), row]);
+}
+
+/** The file's other clusters keep a row that they share with this one. */
+export function removeRow(text: string, cluster: string, list: JSONPath, row: unknown): string {
+  const path = ['clusters', cluster, ...list];
+  const rows = rowsOf(text, cluster, list);
+  const index = rows.findIndex((other) => JSON.stringify(other) === JSON.stringify(row));
+  if (index < 0) return text;
+  const isOwn = nodeIn(text, path) !== undefined;
+  if (isOwn && rows.length > 1) return editConfig(text, [...path, index], undefined);
+  return editConfig(text, path, rows.toSpliced(index, 1));
+}
+
+export function setBackupFolder(text: string, cluster: string, folder: string): string {
+  const pathOf = (field: string) => ['clusters', cluster, field];
+  const written = BACKUP_FOLDER_FIELDS.filter((field) => nodeIn(text, pathOf(field)));
+  const fields = written.length > 0 ? written : [backupFolderFieldFor(text)];
+  return fields.reduce((now, field) => editConfig(now, pathOf(field), folder), text);
+}
+
+/** @throws `config.nameTaken`, and `config.invalid` if the file no longer has the cluster */
+export function renameEntry(text: string, from: string, to: string): string {
+  assertNameIsFree(text, to);
+  const [key] = nodeIn(text, ['clusters', from])?.parent?.children ?? [];
+  if (key === undefined)
+    throw configErrors.invalid({ message: `The cluster "${from}" is no longer in the file.` });
+  return applyEdits(text, [{ offset: key.offset, length: key.length, content: `"${to}"` }]);
+}
+
+function assertNameIsFree(text: string, name: string): void {
+  if (nodeIn(text, ['clusters', name]) === undefined) return;
+  throw configErrors.nameTaken({ message: `The file already has a cluster named "${name}".` });
+}
+
+function nodeIn(text: string, path: JSONPath) {
+  const tree = parseTree(text, [], { allowTrailingComma: true });
+  return tree && findNodeAtLocation(tree, path);
 }
 
 /** Changes a list row by row, so that the comments of the other rows are kept. No text is added twice. */
 export function editList(text: string, { path, add, remove }: ListEdit): string {
-  const tree = parseTree(text, [], { allowTrailingComma: true });
-  const list = tree && findNodeAtLocation(tree, path);
+  const list = nodeIn(text, path);
   const rows = (list?.children ?? []).map((node): unknown => getNodeValue(node));
   const added = [...new Set(add)].filter((one) => !rows.includes(one));
   if (list === undefined) return added.length === 0 ? text : editConfig(text, path, added);

@@ -4,17 +4,12 @@ import { HEARTBEAT_TIMES_ADVICE, MAIL_CA_ADVICE } from '../../core/agent/recipie
 import { configErrors } from '../../core/config/configErrors';
 import { addRecipient } from '../../core/config/edit';
 import { formerRecipients } from '../../core/config/formerRecipients';
-import { hookName } from '../../core/config/hookName';
+import { recipientTitle } from '../../core/config/hookName';
 import type { Hook } from '../../core/config/hooks';
 import type { ClusterConfig } from '../../core/config/parse';
 import { tellsSomebody } from '../../core/config/tellsSomebody';
 import { hookNeeds } from '../../core/config/secretNeeds';
-import {
-  secretName,
-  type SecretNeed,
-  type SecretReference,
-  WEBHOOK_BINDING,
-} from '../../core/config/secrets';
+import type { SecretNeed, SecretReference } from '../../core/config/secrets';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import { SETUP_COMMAND } from '../../core/schedule/scheduleRunner';
 import type { NewRecipientResult } from '../../runtime/notifications/scheduleTests';
@@ -23,7 +18,8 @@ import type { Choice } from '../dialog';
 import { RECIPIENT_TYPES, type RecipientType } from './askRecipient';
 import type { SetupCaller } from './caller';
 import { Wizard } from './wizard';
-import { giveToSchedules, isUsedBySchedules } from './recipientSecrets';
+import { giveToSchedules } from './recipientSecrets';
+import { unusedReference } from './unusedReference';
 
 const KEEP = 'Keep';
 const CHANGE = 'Change Settings';
@@ -105,7 +101,12 @@ export function knownRecipients(clusters: readonly ClusterConfig[], except: read
     for (const hook of policy?.notices ?? []) {
       if ('command' in hook || seen.some((other) => isDeepStrictEqual(other, hook))) continue;
       seen.push(hook);
-      choices.push({ icon: 'bell', label: hookName(hook), description: `as for ${name}`, hook });
+      choices.push({
+        icon: 'bell',
+        label: recipientTitle(hook),
+        description: `as for ${name}`,
+        hook,
+      });
     }
   }
   return choices;
@@ -173,18 +174,6 @@ async function withCaFile({ dialog }: SetupCaller, hook: Hook): Promise<Hook> {
     problemOf: (text) => (text === '' ? 'Enter the path of the file.' : undefined),
   });
   return { ...hook, caFile };
-}
-
-/** A stored secret is never replaced, because another configuration may use it. */
-async function unusedReference(caller: SetupCaller, { name, file }: ClusterConfig, field: string) {
-  const text = await caller.readConfig(file);
-  for (let number = 1; ; number++) {
-    const reference = { secret: secretName(name, number === 1 ? field : `${field}${number}`) };
-    const need = { field, reference, binding: WEBHOOK_BINDING, file, title: field };
-    const stored = await caller.secrets.stored(need).catch(() => undefined);
-    if (stored || text.includes(`"${reference.secret}"`)) continue;
-    if (!(await isUsedBySchedules(caller, reference.secret))) return reference;
-  }
 }
 
 function needsOf(hook: Hook, { name, file }: ClusterConfig): SecretNeed[] {
@@ -255,6 +244,6 @@ async function save(caller: SetupCaller, config: ClusterConfig, recipient: NewRe
   caller.dialog.note(
     'heartbeat' in hook
       ? `Saved the heartbeat of ${config.name}. ${HEARTBEAT_TIMES_ADVICE}`
-      : `Added the recipient ${hookName(hook)} to ${config.name}.`,
+      : `Alerts of ${config.name} now go to ${recipientTitle(hook)}.`,
   );
 }

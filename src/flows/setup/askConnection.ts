@@ -66,7 +66,7 @@ export async function askConnection(
   return draft;
 }
 
-function asksForSecret(question: SetupQuestion): boolean {
+export function asksForSecret(question: SetupQuestion): boolean {
   if (question.kind !== 'choice') return question.kind === 'secret';
   return question.options.some(({ ask = [] }) => ask.some(asksForSecret));
 }

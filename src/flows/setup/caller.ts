@@ -13,6 +13,8 @@ export type Fields = Readonly<Record<string, unknown>>;
 /** By the field that refers to them. */
 export type TypedSecrets = Readonly<Record<string, string>>;
 
+export type BackupPlace = Pick<ClusterConfig, 'name' | 'backupFolder'>;
+
 export interface TargetFile extends Choice {
   file: string;
 }
@@ -33,6 +35,8 @@ export interface SetupCaller extends ConfigWriter {
     store(need: SecretNeed, value: string): void | Promise<void>;
     keyFile: (path: string) => Promise<KeySource>;
   };
+  /** Lets what the user has allowed for a cluster's backups also apply under another name or backup folder. */
+  copyApproval?: (from: BackupPlace, to: BackupPlace) => Promise<void>;
   /** This machine's schedules, which read secrets from a file. Not set if `secrets.store` reaches the schedules. */
   schedules?: () => Promise<{
     userConfigFile: string;

@@ -1,9 +1,7 @@
-// The rows of a summary that only a new cluster has: its encryption, name, connection and file.
+// The rows of a summary that a new cluster has: its encryption, name, connection and file.
 import { isHostedByDefault } from '../../core/backups/hostedPolicy';
 import type { ClusterConfig } from '../../core/config/parse';
 import { PERMISSIONS } from '../../core/config/permissions';
-import { secretReferenceSchema } from '../../core/config/secrets';
-import { clusterNameProblem } from '../../core/model/model';
 import { applicableEntries } from '../../core/model/sheet';
 import type { SystemDefinition } from '../../core/ports';
 import { counted } from '../../text/figures';
@@ -11,6 +9,8 @@ import { askNewPassphrase } from '../encryption/askNewPassphrase';
 import type { AddingCaller, NewCluster } from './addingCaller';
 import { askEncryption } from './askEncryption';
 import { askFile } from './caller';
+import { askName } from './change/askPlace';
+import { connectedRow, namedRow } from './change/identityRows';
 import { connectCluster } from './connectCluster';
 import { lookAtData, relayedNodesText, statusOf, withEntry } from './lookAtData';
 import { ownEncryption, readProposed } from './proposal';
@@ -89,45 +89,24 @@ export async function withPassphrase(caller: AddingCaller, cluster: NewCluster) 
 }
 
 export function nameRow({ dialog, takenNames }: AddingCaller, cluster: NewCluster): Row {
-  return {
-    label: 'Name',
-    icon: 'tag',
-    value: cluster.name,
-    async change() {
-      const name = await dialog.input({
-        id: 'name',
-        title: 'Name',
-        prompt: 'Enter a name for the cluster. Its backups are stored under this name.',
-        inline: 'Name for the cluster',
-        proposed: cluster.name,
-        step: ROW_STEP,
-        problemOf: (text) => clusterNameProblem(text, takenNames),
-      });
-      return { ...cluster, name };
-    },
-  };
+  return namedRow(cluster.name, async () => ({
+    ...cluster,
+    name: await askName(dialog, cluster.name, takenNames, ROW_STEP),
+  }));
 }
 
 export function connectionRow(
   caller: AddingCaller,
   cluster: NewCluster,
-  { connection }: ClusterConfig,
+  config: ClusterConfig,
 ): Row {
   const { system, tested } = cluster;
-  const logins = system.secretFields.flatMap((field) => {
-    const reference = secretReferenceSchema.safeParse(connection[field]).data;
-    if (reference === undefined) return [];
-    return 'env' in reference ? `${field} from ${reference.env}` : `${field} as entered`;
-  });
   const { reason, warnings = [] } = statusOf(cluster) ?? {};
   const problems = 'error' in tested ? [tested.error.message] : [reason, ...warnings];
   return {
-    label: 'Connection',
-    icon: 'plug',
-    value: [system.secretBinding(connection), ...logins].join(', '),
+    ...connectedRow(system, config, () => withNewConnection(caller, cluster)),
     details: problems,
     isLacking: applicableEntries(problems).length > 0,
-    change: () => withNewConnection(caller, cluster),
   };
 }
 

@@ -56,6 +56,8 @@ export interface Proposal {
   schedule?: { timeZone: string; at?: string } | undefined;
   location?: ProposedLocation | undefined;
   recipients?: readonly NewRecipient[];
+  /** Further changes of the configuration's text, in the order in which the user has made them. */
+  edits?: readonly ((text: string, cluster: string) => string)[];
   /** The fields of the policy that keep the cluster's backups. `key` says what they were worked out for. */
   existing?: { key: string; fields: Retention } | undefined;
   /** A new entry starts with the settings of the one that has its name. */
@@ -75,6 +77,7 @@ export function previousOf({ name, file, removed }: Proposal): RemovedCluster | 
 export function withProposal(before: string, proposal: Proposal): string {
   const { name, entry, location, recipients = [] } = proposal;
   let text = entry === undefined ? before : withEntry(before, { ...proposal, entry });
+  for (const edit of proposal.edits ?? []) text = edit(text, name);
   text = withSchedule(text, proposal);
   for (const [field, value] of Object.entries(proposal.existing?.fields ?? {}))
     text = editConfig(text, ['clusters', name, 'policy', field], value);

@@ -7,9 +7,10 @@ import { awaitedRestoreAdvice } from '../../core/verdict/madeElsewhere';
 import { resolveCluster } from '../../runtime/cluster/resolvedCluster';
 import { verdictSourcesOf } from '../../runtime/cluster/verdictSources';
 import type { SetupCaller } from './caller';
-import type { Proposal } from './proposal';
+import { identityRows } from './change/identityRows';
+import type { Revision } from './change/revision';
+import { saveRevision } from './change/saveRevision';
 import { completeLocation, protectionRows, withSharedSettings } from './protectionRows';
-import { saveProposal } from './saveProposal';
 import { reviewProposal } from './summary';
 import { readSetupState } from './setupState';
 import { type Backup, isStored, type StoredBackup } from '../../core/backups/backup';
@@ -37,7 +38,7 @@ const SAVE_AND_BACK_UP = { label: 'Save and Back Up Now', backsUp: true };
 const ONLY_SAVE = { label: 'Save without a Backup', backsUp: false };
 
 /**
- * Finishes the set-up of a cluster that is in the configuration. It proposes only what that lacks, so it can be run again.
+ * Shows the settings of a cluster that is in the configuration, and saves their changes. It proposes only what that lacks, so it can be run again.
  *
  * @throws `core.backupBlocked` if the cluster waits for its restore
  */
@@ -59,17 +60,20 @@ export async function protectCluster(
   }
   const isRecent = Date.now() - (newest?.created ?? 0) < RECENT_MS;
   const schedule = { timeZone: caller.timeZone };
-  const { proposal, backsUp } = await reviewProposal<Proposal>(
+  const { proposal, backsUp } = await reviewProposal<Revision>(
     caller,
     {
       heading: () => ({ title: name }),
       acceptances: () => (isRecent ? [ONLY_SAVE, SAVE_AND_BACK_UP] : [SAVE_AND_BACK_UP, ONLY_SAVE]),
-      rows: (shown, config) => protectionRows(caller, shown, config),
+      rows: (shown, config) => [
+        ...protectionRows(caller, shown, config),
+        ...identityRows(caller, shown, config),
+      ],
       complete: (accepted) => completeLocation(caller, accepted),
     },
     await withSharedSettings(caller, { name, file, system, schedule }),
   );
-  const config = await saveProposal(caller, proposal);
+  const config = await saveRevision(caller, proposal);
   const wasRunning = Boolean(added.policy?.schedules?.length) && !needsStart;
   const wasComplete = wasRunning && isRecent && isDeepStrictEqual(config.policy, added.policy);
   const steps = wasComplete ? { ...protection, startSchedules: undefined } : protection;

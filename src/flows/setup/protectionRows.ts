@@ -1,7 +1,7 @@
-// The rows of a summary that apply to new and to existing clusters: the schedule, the copy and the alerts.
+// The rows of a summary that apply to new and to existing clusters: the schedule, the backup folder, the copy and the alerts.
 import { isHostedMode } from '../../core/backups/hostedPolicy';
 import { formerRecipients } from '../../core/config/formerRecipients';
-import { hookName } from '../../core/config/hookName';
+import { recipientTitle } from '../../core/config/hookName';
 import type { ClusterConfig } from '../../core/config/parse';
 import { timeOfDayProblem } from '../../core/config/policy';
 import { tellsSomebody } from '../../core/config/tellsSomebody';
@@ -19,10 +19,20 @@ import { askTestedLocation } from '../copies/addLocation';
 import { askNewRecipient, knownRecipients, type NewRecipient } from './askAlerts';
 import { RECIPIENT_TYPES } from './askRecipient';
 import { readClusters, type SetupCaller } from './caller';
+import { askBackupFolder } from './change/askPlace';
+import {
+  askLocationToRemove,
+  askRecipientToRemove,
+  readWithoutAdded,
+  recipientsOf,
+} from './change/askRemoval';
+import type { Revision } from './change/revision';
 import { type Proposal, readProposed, withProposal } from './proposal';
 import { ROW_STEP, type SummaryRow } from './summary';
 
-export function protectionRows<P extends Proposal>(
+const REMOVE_SAVED = 'Remove a recipient';
+
+export function protectionRows<P extends Revision>(
   caller: SetupCaller,
   proposal: P,
   config: ClusterConfig,
@@ -31,9 +41,9 @@ export function protectionRows<P extends Proposal>(
   return applicableEntries([
     (isScheduled || mayBecomeNightly(config.policy ?? {}, proposal.system)) &&
       scheduleRow(caller, proposal, config),
+    proposal.system.format !== undefined && backupFolderRow(caller, proposal, config),
     canCopy(proposal, config) && copyRow(caller, proposal, config),
-    // Only scheduled backups tell anybody.
-    isScheduled && alertsRow(caller, proposal, config),
+    (isScheduled || tellsSomebody(config.policy)) && alertsRow(caller, proposal, config),
   ]);
 }
 
@@ -129,6 +139,21 @@ async function askSchedule<P extends Proposal>(
   return { ...proposal, schedule: { timeZone, at } };
 }
 
+function backupFolderRow<P extends Revision>(
+  caller: SetupCaller,
+  proposal: P,
+  config: ClusterConfig,
+): SummaryRow<P> {
+  const { newFolder } = proposal;
+  return {
+    label: 'Backup folder',
+    icon: 'folder',
+    value: newFolder?.path ?? config.backupFolder,
+    details: [newFolder && `The backups are moved there from ${config.backupFolder}.`],
+    change: () => askBackupFolder(caller, proposal, config, ROW_STEP),
+  };
+}
+
 function copyRow<P extends Proposal>(
   caller: SetupCaller,
   proposal: P,
@@ -147,7 +172,9 @@ function copyRow<P extends Proposal>(
     ],
     isLacking: locations.length === 0 || isRefused,
     async change() {
-      if (location === undefined) return withTestedLocation(caller, proposal);
+      if (location === undefined && (locations.length === 0 || proposal.entry !== undefined))
+        return withTestedLocation(caller, proposal);
+      if (location === undefined) return addOrRemoveLocation(caller, proposal);
       const other = { icon: 'edit', label: 'Another location' };
       const none = { icon: 'circle-slash', label: 'None' };
       const prompt = `Select what replaces ${locationText(location.address)}`;
@@ -158,6 +185,16 @@ function copyRow<P extends Proposal>(
       return changed.location === undefined ? proposal : changed;
     },
   };
+}
+
+async function addOrRemoveLocation<P extends Proposal>(caller: SetupCaller, proposal: P) {
+  const add = { icon: 'add', label: 'Add a location' };
+  const remove = { icon: 'remove', label: 'Remove a location' };
+  const prompt = 'Select what to change';
+  const question = { id: 'copy', title: 'Copy', prompt, inline: prompt, step: ROW_STEP };
+  return (await caller.dialog.pick({ ...question, choices: [add, remove] })) === add
+    ? withTestedLocation(caller, proposal)
+    : askLocationToRemove(caller, proposal, ROW_STEP);
 }
 
 /** @param known is tried first */
@@ -181,8 +218,7 @@ function alertsRow<P extends Proposal>(
   config: ClusterConfig,
 ): SummaryRow<P> {
   const { policy = {}, off } = config;
-  const { notices = [], heartbeat } = policy;
-  const told = applicableEntries([...notices.map(hookName), heartbeat && 'a heartbeat']);
+  const told = [...new Set(recipientsOf(config).map(recipientTitle))];
   // They are only named, because whoever can write to the location may have changed them.
   const former = truncatedListText(formerRecipients(off, policy));
   return {
@@ -206,17 +242,17 @@ async function askAlerts<P extends Proposal>(
 ): Promise<P> {
   const { file, recipients = [] } = proposal;
   const keep = { icon: 'check', label: tellsSomebody(config.policy) ? 'Nobody else' : 'Nobody' };
-  const removalLabel = ({ hook }: NewRecipient) => `Do not tell ${hookName(hook)}`;
-  const removals = recipients.map((recipient) => ({
-    icon: 'bell-slash',
-    label: removalLabel(recipient),
-  }));
+  const removalLabel = ({ hook }: NewRecipient) => `Do not tell ${recipientTitle(hook)}`;
+  const hasSaved = recipientsOf(await readWithoutAdded(caller, proposal)).length > 0;
+  const labels = new Set([...recipients.map(removalLabel), ...(hasSaved ? [REMOVE_SAVED] : [])]);
+  const removals = [...labels].map((label) => ({ icon: 'bell-slash', label }));
   const known = knownRecipients(await readClusters(caller, file), config.policy?.notices ?? []);
   // A new secret must not get the name of another one of this proposal.
   const readConfig = async () => withProposal(await caller.readConfig(file), proposal);
   const choices = [keep, ...known, ...RECIPIENT_TYPES, ...removals];
   const answer = await askNewRecipient({ ...caller, readConfig }, config, choices);
   if ('ended' in answer) {
+    if (answer.ended === REMOVE_SAVED) return askRecipientToRemove(caller, proposal, ROW_STEP);
     const others = recipients.filter((recipient) => removalLabel(recipient) !== answer.ended);
     return { ...proposal, recipients: others };
   }

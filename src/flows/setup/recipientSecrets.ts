@@ -13,7 +13,7 @@ export async function isUsedBySchedules({ schedules }: SetupCaller, secret: stri
 }
 
 /**
- * Gives a new recipient's secret to the schedules, and warns if running ones may not read it.
+ * Gives a new secret to the schedules, and warns if running ones may not read it.
  *
  * @param hasAnswered an agent of this user has sent the test, so it reads this user's stored secrets
  */
@@ -32,7 +32,7 @@ export async function giveToSchedules(
     const added = () => Promise.resolve({ [variable]: value });
     await storeAgentSecrets(userConfigFile, added, hasAnswered ? cluster.file : undefined);
     restartServiceWhenIdle(program);
-    dialog.note(`Stored ${variable} for the schedules, in a private file.`);
+    dialog.note('Stored the secret for the schedules, in a private file.');
   }
   if (hasAnswered) return;
   const agent = await findAgent();
@@ -40,5 +40,8 @@ export async function giveToSchedules(
     ? !agent.secrets.has(variable)
     : (await readSetupState(machine, { cluster })).hasAgent;
   if (mayLack)
-    dialog.note(`This recipient is not told until your agent has ${variable}.`, 'warning');
+    dialog.note(
+      `The schedules can't use this secret yet. Set ${variable} where they are started.`,
+      'warning',
+    );
 }

@@ -4,6 +4,7 @@ import { applicableEntries, type List } from '../../core/model/sheet';
 import { defined } from '../../core/util/defined';
 import { type Choice, GoBack } from '../dialog';
 import type { SetupCaller } from './caller';
+import { assertOwnSecrets } from './saveProposal';
 import { withExistingKept } from './existingBackups';
 import { type Proposal, readProposed } from './proposal';
 
@@ -61,7 +62,10 @@ export async function reviewProposal<P extends Proposal>(
       continue;
     }
     const accepted = proposal;
-    const result = await untilLeft(caller, () => summary.complete(accepted));
+    const result = await untilLeft(caller, async () => {
+      await assertOwnSecrets(caller, accepted);
+      return summary.complete(accepted);
+    });
     proposal = result?.proposal ?? proposal;
     if (result?.isComplete) return { proposal, backsUp: chosen.backsUp };
   }

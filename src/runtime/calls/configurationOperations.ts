@@ -28,6 +28,8 @@ interface RecoveredClusterParams {
   answers: RecoveryAnswers;
 }
 
+const loadRelocation = () => import('../setup/relocateCluster');
+
 /** Operations on a machine's configuration. Only that machine can say what a path in it means. */
 export function createConfigurationOperations({ options: { env } }: Runtime) {
   const defaultBackupFolder = () => userFolders(env).backupFolder;
@@ -83,6 +85,22 @@ export function createConfigurationOperations({ options: { env } }: Runtime) {
     findRemovedClusters,
     recordRemovedCluster,
     forgetRemovedCluster,
+
+    testBackupFolder: async (
+      p: { config: ClusterConfig; folder: string; isNew: boolean },
+      { log }: RunContext,
+    ) => (await loadRelocation()).testBackupFolder(p, userFolders(env), log),
+
+    moveCluster: async (
+      p: { config: ClusterConfig; to: string; switchOver: () => Promise<void> },
+      context: RunContext,
+    ) => (await loadRelocation()).moveToFolder(p, userFolders(env), context),
+
+    prepareRename: async ({ config }: { config: ClusterConfig }, { log }: RunContext) =>
+      (await loadRelocation()).prepareRename(config, userFolders(env), log),
+
+    followRenames: async ({ file }: { file: string }, { log }: RunContext) =>
+      (await loadRelocation()).followRenamesIn(file, userFolders(env), log),
 
     recordNewCluster: ({ name, backupFolder }: { name: string; backupFolder: string }) =>
       openNewClusters(userFolders(process.env).state, backupFolder).add(name),

@@ -29,6 +29,7 @@ type Entry = z.infer<typeof entrySchema>;
 type Rename = z.infer<typeof renameSchema>;
 type FileRecord = z.infer<typeof recordSchema>;
 
+const recordsIn = ({ state }: UserFolders) => join(state, 'configurations');
 const digestOf = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 32);
 
 /**
@@ -44,8 +45,7 @@ export async function followRenames(
   log: Log,
 ): Promise<boolean> {
   if (isBlank || problems.some(({ cluster }) => cluster === undefined)) return false;
-  const records = join(folders.state, 'configurations');
-  const path = join(records, `${digestOf(file)}.json`);
+  const path = join(recordsIn(folders), `${digestOf(file)}.json`);
   let saved = (await tryReadJsonRecord(path, recordSchema)) ?? { file, entries: [], pending: [] };
   const save = async (record: FileRecord) => {
     if (isDeepStrictEqual(record, saved)) return;
@@ -69,7 +69,7 @@ export async function followRenames(
     // In order, because a cluster may have been renamed twice.
     for (const [at, rename] of pending.entries()) {
       const isWanted = !current.some(({ name }) => name === rename.from);
-      if (isWanted && !(await move(rename, { file, clusters, records, folders }, log))) break;
+      if (isWanted && !(await move(rename, { file, clusters, folders }, log))) break;
       await save({ file, entries, pending: pending.slice(at + 1) });
     }
   } catch (error) {
@@ -111,7 +111,6 @@ async function explain({ name, folder }: Entry, added: readonly Entry[], log: Lo
 }
 
 interface Surroundings extends Pick<ParsedConfig, 'file' | 'clusters'> {
-  records: string;
   folders: UserFolders;
 }
 
@@ -120,7 +119,7 @@ async function move(rename: Rename, around: Surroundings, log: Log): Promise<boo
   const { folder, ...renamed } = rename;
   const { from, to } = renamed;
   const stay = `The backups of "${from}" were not moved to its new name "${to}"`;
-  const other = await otherFileWith(rename, around);
+  const other = await otherFileWith(from, folder, around.file, around.folders);
   if (other !== undefined) {
     log.warn(`${stay}, because ${other} still has "${from}". Rename it there too.`);
     return true;
@@ -147,12 +146,19 @@ async function move(rename: Rename, around: Surroundings, log: Log): Promise<boo
   }
 }
 
-/** Returns another configuration file of this user that uses the backups under their old name. */
-async function otherFileWith({ from, folder }: Rename, { file, records }: Surroundings) {
-  for (const name of await readdir(records)) {
+/** Returns another configuration file of this user that uses a cluster's backups in a backup folder. */
+export async function otherFileWith(
+  cluster: string,
+  folder: string,
+  file: string,
+  folders: UserFolders,
+) {
+  const records = recordsIn(folders);
+  for (const name of await readdir(records).catch(() => [])) {
     const other = await tryReadJsonRecord(join(records, name), recordSchema);
     if (other === undefined || other.file === file || !existsSync(other.file)) continue;
-    if (other.entries.some((one) => one.name === from && one.folder === folder)) return other.file;
+    if (other.entries.some((entry) => entry.name === cluster && entry.folder === folder))
+      return other.file;
   }
   return undefined;
 }

@@ -6,6 +6,7 @@ import type { SetupCaller, TargetFile } from '../../flows/setup/caller';
 import { changeConfigText, readConfigText } from '../configText';
 import { newLocationPrompts } from '../copies/addLocation';
 import type { Machine } from '../machines/machine';
+import { copyApproval } from '../secrets/approvals';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { editorDialog } from '../ui/editorDialog';
@@ -31,6 +32,7 @@ export async function editorCaller(
     timeZone: machineZone(),
     secrets,
     ...(server === undefined && { schedules }),
+    copyApproval: (from, to) => copyApproval(services, from, to),
     files: await targetFiles(machine),
     readConfig: (file) => readConfigText(services, { server, file }),
     changeConfig: (file, change) => changeConfigText(services, { server, file }, change),

@@ -48,6 +48,8 @@ export const PALETTE_CAPABILITIES = {
   dumps: ({ definition }) => definition.capabilities.databases !== undefined,
   vanished: (entry) => lostFilesOf(entry).length > 0,
   passphrase: ({ config: { encryption } }) => encryption !== 'none' && 'passphrase' in encryption,
+  recipient: ({ config: { policy } }) =>
+    Boolean(policy?.notices?.length) || policy?.heartbeat !== undefined,
   bucket: (entry) => bucketsOf(entry).length > 0,
   server: ({ server }) => server !== undefined,
   relay: lacksPermission('relay'),

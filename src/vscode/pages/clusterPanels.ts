@@ -13,6 +13,10 @@ export class ClusterPanels<Panel> {
     ) => Panel,
   ) {}
 
+  find({ key }: ClusterEntry): Panel | undefined {
+    return this.#open.get(key);
+  }
+
   /** Returns a cluster's panel, which is created if it is not open. */
   of(services: Services, entry: ClusterEntry): Panel {
     const panel =

@@ -79,6 +79,10 @@ export class StatefulPage<State extends PageStatus> {
     if (!this.#isClosed) setPageAddress(this.#panel, address);
   }
 
+  close(): void {
+    this.#panel.dispose();
+  }
+
   reveal(): void {
     this.#panel.reveal();
   }

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { BackupScope } from '../../core/model/model';
 import type { SystemDefinition } from '../../core/ports';
+import type { BackupPlace } from '../../flows/setup/caller';
 import { systemById } from '../../systems/registry';
 import { textAt, valueAt } from '../../systems/shared/jsonValues';
 import { editorErrors } from '../editorErrors';
@@ -54,6 +55,16 @@ export async function approve(
   const sensitive = sensitiveAccessOf(cluster, undefined);
   if (sensitive !== undefined)
     await context.secrets.store(approvalKey(cluster), sensitive.fingerprint);
+}
+
+/** See `SetupCaller.copyApproval`. */
+export async function copyApproval(
+  { context: { secrets } }: Pick<ApprovalServices, 'context'>,
+  from: BackupPlace,
+  to: BackupPlace,
+): Promise<void> {
+  const fingerprint = await secrets.get(keyAt(from));
+  if (fingerprint !== undefined) await secrets.store(keyAt(to), fingerprint);
 }
 
 /**
@@ -139,8 +150,12 @@ function shortChecksum(key: string | Uint8Array): string {
 }
 
 /** Approvals are kept in VS Code's secret storage, because a configuration file can't write there. */
-function approvalKey({ connected, backupFolder }: ResolvedCluster): string {
+function approvalKey({ connected: { name }, backupFolder }: ResolvedCluster): string {
+  return keyAt({ name, backupFolder });
+}
+
+function keyAt({ name, backupFolder }: BackupPlace): string {
   return `allowed:${createHash('sha256')
-    .update(JSON.stringify([connected.name, backupFolder]))
+    .update(JSON.stringify([name, backupFolder]))
     .digest('hex')}`;
 }

@@ -3,7 +3,7 @@ import { filesInFolder } from '../../core/backups/backup';
 import { commands } from '../../ids';
 import { backupsInFolder, type ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { ageText, counted, spanText } from '../../text/figures';
-import type { SettingRow } from './clusterSettings';
+import type { SettingRow } from './settingRow';
 
 /** Returns the result of the last rehearsal, if the cluster has a backup that can be rehearsed. */
 export function restoreTestRow(entry: ClusterEntry, now: Date): SettingRow | undefined {

@@ -15,12 +15,14 @@ import { entryKey, protectionSheet } from '../../sheets/protection';
 import { verdictDisplay } from '../../sheets/clusterState';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { fixesOf, type Fix, silenceFixes } from '../ui/fixes';
-import { FIX_BUTTONS } from '../ui/messages/fixButtons';
+import { CHANGE_CONNECTION, FIX_BUTTONS } from '../ui/messages/fixButtons';
 import { clusterWarnings } from '../../sheets/cluster';
 import { commands } from '../../ids';
 import { withLocalTimes } from '../../text/localTime';
 import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
-import { type SettingButton, settingRows, type ShownCluster } from './clusterSettings';
+import { isConnectionError } from './connectionError';
+import { settingRows, type ShownCluster } from './clusterSettings';
+import type { SettingButton } from './settingRow';
 
 const ACKNOWLEDGE = 'Acknowledge as Intended…';
 
@@ -61,7 +63,7 @@ export function clusterPage(context: ShownCluster, now: Date) {
     .map((line): Notice => {
       // That button would open this page.
       const fixes = line.fixes.filter(({ type }) => type !== 'correct');
-      const actions = actionsOf(line, fixesOf(context.entry, { ...line, fixes }));
+      const actions = actionsOf(line, fixesOnPage(context.entry, { ...line, fixes }));
       return { tone: line.severity, title: line.text, next: editorAdvice(line), actions };
     });
   const { entry } = context;
@@ -131,7 +133,7 @@ function buttonsOf(context: ShownCluster, reason: VerdictReason): PageButton[] {
     ({ type }) => type !== 'acknowledge' && type !== 'acceptAsNormal',
   );
   // Once the cause is removed, a new backup ends such a reason.
-  const fixes = fixesOf(entry, { ...reason, fixes: others }).map((fix) =>
+  const fixes = fixesOnPage(entry, { ...reason, fixes: others }).map((fix) =>
     fix.command === FIX_BUTTONS.correct.command ? backUp : fix,
   );
   const places = (state.verdict?.protection ?? [])
@@ -141,6 +143,17 @@ function buttonsOf(context: ShownCluster, reason: VerdictReason): PageButton[] {
   // The next export would lack the same.
   return [...(reason.code === 'notExported' ? [] : fixes), { title: ACKNOWLEDGE, places }];
 }
+
+/** The page already shows the advice for a cluster that can't be reached, so it has the ways out instead of a review. */
+const fixesOnPage: typeof fixesOf = (entry, problem) => {
+  if (!isConnectionError(entry, problem.error)) return fixesOf(entry, problem);
+  const tryAgain = { title: 'Try Again', command: commands.refreshClusters };
+  return [CHANGE_CONNECTION, tryAgain].map(({ title, command }) => ({
+    title,
+    command,
+    argument: { entry },
+  }));
+};
 
 /** Names the buttons below the words, instead of the commands of the palette. */
 function stepOnPage(step: NextStep, buttons: readonly PageButton[]): string {

@@ -34,6 +34,14 @@ export async function showPolicyForm(services: Services, entry: ClusterEntry) {
   return panel;
 }
 
+/** Replaces the open page of a cluster with that of its new name. */
+export async function followRename(services: Services, old: ClusterEntry, renamed: ClusterEntry) {
+  const panel = panels.find(old);
+  if (panel === undefined) return;
+  await panels.of(services, renamed).show();
+  panel.close();
+}
+
 /** The page of a cluster. It shows the values of the settings, or the form for the policy. */
 export class ClusterPanel {
   readonly #page: StatefulPage<ShownPolicy>;
@@ -79,6 +87,10 @@ export class ClusterPanel {
   async show(): Promise<void> {
     this.#page.reveal();
     await this.#leaveForm();
+  }
+
+  close(): void {
+    this.#page.close();
   }
 
   async edit(): Promise<void> {

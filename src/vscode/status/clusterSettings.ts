@@ -1,15 +1,15 @@
 // The rows of a cluster's page: each setting with its value, and the buttons that change it.
 import { encryptsOnlyExports } from '../../core/config/encryptedFiles';
-import type { Hook } from '../../core/config/hooks';
+import { recipientTitle } from '../../core/config/hookName';
 import { tellsSomebody } from '../../core/config/tellsSomebody';
 import { locationText } from '../../core/copies/copyAddress';
-import { applicableEntries, type List, type Tone } from '../../core/model/sheet';
+import { applicableEntries } from '../../core/model/sheet';
 import { isRunByAgent } from '../../core/schedule/scheduleRunner';
 import { hasScheduledWork } from '../../core/schedule/scheduledWork';
 import { largeDataNote } from '../../core/verdict/largeDataNote';
 import { sameDiskNote } from '../../core/verdict/notes';
 import { commands } from '../../ids';
-import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import { type ClusterEntry, withServer } from '../../runtime/cluster/clusterEntry';
 import { policyLimits } from '../../sheets/backupRetention';
 import { healthText } from '../../sheets/cluster';
 import { type ClusterState, nextBackupText } from '../../sheets/clusterState';
@@ -19,7 +19,10 @@ import { NEEDS_EDITOR, ONLY_ON_PLATFORM, SETUP_REASONS } from '../../sheets/setu
 import { capitalised, counted, listText } from '../../text/figures';
 import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
 import { copyTargets } from '../store/copyLocations';
+import { CHANGE_CONNECTION } from '../ui/messages/fixButtons';
 import { isPlatformUnread, outsideSteps } from '../ui/setupSteps';
+import { restoreTestRow, unencryptedText } from './backupFacts';
+import type { SettingButton, SettingRow } from './settingRow';
 
 export interface ShownCluster {
   entry: ClusterEntry;
@@ -28,27 +31,19 @@ export interface ShownCluster {
   isAutomated?: boolean;
 }
 
-export type SettingButton = readonly [title: string, command: string];
-
-export interface SettingRow {
-  name: string;
-  value: string;
-  details?: List<string>;
-  /** Set if the cluster lacks something. That may be intended, so it is no problem. */
-  tone?: Tone | undefined;
-  buttons: List<SettingButton>;
-}
-
 export function settingRows(cluster: ShownCluster, now: Date): SettingRow[] {
   const { entry } = cluster;
   return applicableEntries([
     protectedRow(cluster),
     scheduleRow(cluster, now),
     retentionRow(cluster),
+    CAN.backupFolder(entry) && backupFolderRow(entry),
     copiesRow(cluster),
     CAN.backupFolder(entry) && encryptionRow(entry),
+    restoreTestRow(entry, now),
     alertsRow(entry),
     connectionRow(entry),
+    nameRow(entry),
   ]);
 }
 
@@ -84,7 +79,7 @@ function scheduleRow({ entry, state, isAutomated = false }: ShownCluster, now: D
   const isLacking = schedule === undefined && !isAutomated && !isUnknown;
   const otherwise = isUnknown ? 'not known' : 'none';
   const runsInBackground = isRunByAgent(judged, observed?.runners, now);
-  const start = runsInBackground ? 'Test or Stop…' : 'Run in the Background…';
+  const start = runsInBackground ? 'Test or Stop the Schedules…' : 'Run in the Background…';
   return {
     name: 'Schedule',
     value: capitalised(schedule ?? (isAutomated ? 'by the platform' : otherwise)),
@@ -145,14 +140,16 @@ function copiesRow({ entry, state }: ShownCluster): SettingRow {
       add,
       ['Copy Now', commands.copyBackups],
       CAN.bucket(entry) && ['Enter Keys…', commands.enterBucketKeys],
+      ['Remove Location…', commands.removeLocation],
     ],
   };
 }
 
-function encryptionRow({ config: { encryption }, definition }: ClusterEntry): SettingRow {
+function encryptionRow(entry: ClusterEntry): SettingRow {
+  const { encryption } = entry.config;
   const name = 'Encryption';
   const scope =
-    encryptsOnlyExports(definition.capabilities) &&
+    encryptsOnlyExports(entry.definition.capabilities) &&
     'This applies only to exports, not to the backups on the platform.';
   const encrypt: SettingButton = ['Encrypt Backups…', commands.encryptBackups];
   if (encryption === 'none')
@@ -167,14 +164,15 @@ function encryptionRow({ config: { encryption }, definition }: ClusterEntry): Se
     return {
       name,
       value: 'With a passphrase',
-      details: [scope],
+      details: [scope, unencryptedText(entry)],
       buttons: [['Change Passphrase…', commands.changePassphrase]],
     };
   const value = `With the public keys in ${counted(encryption.publicKeys.length, 'file')}`;
-  return { name, value, details: [scope], buttons: [encrypt] };
+  return { name, value, details: [scope, unencryptedText(entry)], buttons: [encrypt] };
 }
 
-function alertsRow({ config: { policy = {} } }: ClusterEntry): SettingRow {
+function alertsRow(entry: ClusterEntry): SettingRow {
+  const { policy = {} } = entry.config;
   const { notices = [], heartbeat, schedules = [] } = policy;
   const add: SettingButton = ['Add Recipient…', commands.addRecipient];
   if (!tellsSomebody(policy))
@@ -185,20 +183,27 @@ function alertsRow({ config: { policy = {} } }: ClusterEntry): SettingRow {
       buttons: [add],
     };
   const recipients = applicableEntries([
-    ...new Set(notices.map(recipientText)),
-    heartbeat !== undefined && 'a heartbeat',
+    ...new Set(notices.map(recipientTitle)),
+    heartbeat !== undefined && recipientTitle({ heartbeat }),
   ]);
   return {
     name: 'Alerts',
     value: `To ${listText(recipients) || 'a hook after each backup'}`,
-    buttons: [add, notices.length > 0 && ['Send Test', commands.testNotification]],
+    details: [notices.length > 0 && 'Sent if a scheduled or manual backup fails, or is overdue.'],
+    buttons: [
+      add,
+      notices.length > 0 && ['Send Test', commands.testNotification],
+      CAN.recipient(entry) && ['Remove Recipient…', commands.removeRecipient],
+    ],
   };
 }
 
-/** The address of a webhook may be a secret. */
-function recipientText(hook: Hook): string {
-  if ('mail' in hook) return hook.mail;
-  return 'command' in hook ? 'a command' : 'a webhook';
+function backupFolderRow({ config, server }: ClusterEntry): SettingRow {
+  return {
+    name: 'Backup folder',
+    value: withServer(config.backupFolder, { server }),
+    buttons: [['Move Backups…', commands.moveBackups]],
+  };
 }
 
 function connectionRow(entry: ClusterEntry): SettingRow {
@@ -208,8 +213,20 @@ function connectionRow(entry: ClusterEntry): SettingRow {
     value: `${definition.title}, ${healthText(entry)}`,
     details: [definition.secretBinding(config.connection)],
     buttons: [
+      [CHANGE_CONNECTION.title, CHANGE_CONNECTION.command],
       CAN.secret(entry) && ['Enter Secrets…', commands.enterSecrets],
       ['Open Configuration', commands.openConfig],
+    ],
+  };
+}
+
+function nameRow({ config }: ClusterEntry): SettingRow {
+  return {
+    name: 'Name',
+    value: config.name,
+    buttons: [
+      ['Rename…', commands.renameCluster],
+      ['Remove Cluster…', commands.removeCluster],
     ],
   };
 }

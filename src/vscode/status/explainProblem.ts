@@ -10,6 +10,7 @@ import { TRY_AGAIN } from '../commands/runCommand';
 import { bucketsOf, copyTargets } from '../store/copyLocations';
 import type { Services } from '../services';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
+import { isConnectionError } from './connectionError';
 import { wasDismissed } from '../ui/dismissal';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { messageFrom } from '../ui/messages/message';
@@ -17,7 +18,7 @@ import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
 import type { SheetNode } from '../tree/nodes';
 import { isFolderMissing } from '../tree/menus';
 import { notify } from '../ui/messages/notify';
-import { FIX_BUTTONS } from '../ui/messages/fixButtons';
+import { CHANGE_CONNECTION, FIX_BUTTONS } from '../ui/messages/fixButtons';
 
 const ENTER_KEYS = { title: 'Enter Keys of a Bucket…', command: commands.enterBucketKeys };
 
@@ -65,7 +66,7 @@ async function showError(services: Services, entry: ClusterEntry, error: ErrorIn
     code === 'copies.denied' && bucketsOf(entry).length > 0 && ENTER_KEYS,
     { title: TRY_AGAIN, command: undefined },
     canRefill && FIX_BUTTONS.refill,
-    FIX_BUTTONS.openConfiguration,
+    isConnectionError(entry, error) ? CHANGE_CONNECTION : FIX_BUTTONS.openConfiguration,
   ]);
   // The row or the list that has led here has shown the error already.
   const { text, more } = messageFrom(editorAdvice(error));

@@ -225,6 +225,6 @@ describe('Who is told, with runs as cron starts them', function () {
     smtp.isDown = true;
     assert.match(await enterAt(/who is told/, /how to continue/, /who is told/), /Nobody is told/);
     smtp.isDown = false;
-    assert.match(await enterAt(/who is told/, /arrive\?/, /who else/), /Added the recipient ops@/);
+    assert.match(await enterAt(/who is told/, /arrive\?/, /who else/), /now go to ops@/);
   });
 });

@@ -18,6 +18,8 @@ function button(command: string, title: string, verb?: string): FixButton {
 const review = button(commands.showProtection, 'Review and Fix…', 'fix');
 const resolve = button(commands.resolveRestore, 'Resolve…', 'resolve');
 
+export const CHANGE_CONNECTION = button(commands.changeConnection, 'Change Address or Login…');
+
 export const FIX_BUTTONS: Readonly<Record<FixType, FixButton>> = {
   acceptAsNormal: review,
   acceptLoss: button(commands.acknowledgeLoss, 'Acknowledge…', 'acknowledge'),

@@ -173,7 +173,7 @@ describe('Clusters in the editor @repeatable', function () {
     await until('the error is shown again', () => ui.told.length === 2);
     assert.match(
       ui.told[1] ?? '',
-      /Check that .*\[Try Again\] \[Open Configuration\] \[Details\]$/,
+      /Check that .*\[Try Again\] \[Change Address or Login…\] \[Details\]$/,
     );
 
     await consul.request('PUT', '/v1/kv/kept', { body: 'x' });

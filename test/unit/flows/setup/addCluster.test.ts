@@ -36,6 +36,30 @@ const connectionOf = ({ cluster }: { cluster: ResolvedCluster }) =>
   cluster.connected.connection as Record<string, unknown>;
 
 describe('The summary of a set-up', () => {
+  it('shows the backup folder, and saves another one', async () => {
+    const setup = mockSetup({
+      ...CONSUL,
+      answers: ['Backup folder', '/disk', ...ACCEPT_WITH_PASSPHRASE],
+      files: { [USER_FILE]: { backupFolder: '/shared' } },
+      operations: { testBackupFolder: () => undefined },
+    });
+    await setup.run();
+    const shown = setup.summaries.map((summary) => summary['Backup folder']);
+    assert.deepEqual(shown, ['/shared', '/disk']);
+    assert.equal(setup.clusters()['consul']?.['backupFolder'], '/disk');
+  });
+
+  it('does not overwrite the passphrase of a cluster that had this name before', async () => {
+    const encryption = { passphrase: { secret: 'consul.passphrase' } };
+    const setup = mockSetup({
+      ...CONSUL,
+      answers: [ACCEPT, 'Name', 'lyon', ...ACCEPT_WITH_PASSPHRASE],
+      files: { [USER_FILE]: { clusters: { paris: { system: 'consul', encryption } } } },
+    });
+    await setup.run();
+    assert.deepEqual([...setup.secrets.keys()], ['lyon.passphrase']);
+  });
+
   it('backs up a found cluster after four steps, at night in the zone of the user', async () => {
     const status = { site: { kind: 'datacenter', name: 'dc1' } };
     const setup = mockSetup({ ...CONSUL, status, answers: ACCEPT_WITH_PASSPHRASE });

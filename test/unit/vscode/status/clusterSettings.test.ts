@@ -53,6 +53,18 @@ describe('The page of a cluster', () => {
     );
   });
 
+  it('leads from a cluster that can’t be reached to its address', () => {
+    const error = { code: 'http.refused', category: 'failed', message: 'No.', next: '' } as const;
+    const health = { state: 'unreachable', error, at: now } as const;
+    const entry: ClusterEntry = { ...sampleEntry('consul'), health };
+    const { sheet } = clusterPage({ entry, state: clusterState(entry, { verdict }) }, now);
+    const notice = applicableEntries(sheet.notices).find(({ title }) => title === 'No.');
+    assert.deepEqual(
+      applicableEntries(notice?.actions).map(({ title }) => title),
+      ['Change Address or Login…', 'Try Again'],
+    );
+  });
+
   it('has a button for each setting that is missing', () => {
     const rows = rowsOf(sampleEntry('consul', { encryption: 'none' }));
     const firstCommand = (name: string) => applicableEntries(rows.get(name)?.buttons)[0]?.[1];
