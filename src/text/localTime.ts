@@ -57,8 +57,8 @@ const BACKUP_ID =
   /"[^"\n]*"|(?<![\w-])((?:the )?)((?:safety )?backup) (0[0-9A-Z]{9})[0-9A-Z]{16}\b(,? (?:from|made) )?/gi;
 /** A quoted text, or a backup on a platform, whose time follows its ID in brackets. */
 const DATED_ID = /"[^"\n]*"|(?<![\w-])((?:safety )?backup) [\w-]+ \((\d{4}-[\d :-]+ UTC)\)/g;
-/** A quoted text, or a backup of Upsun, whose ID contains no time. In "no backup ID", the ID is what the user asked for. */
-const UPSUN_ID =
+/** A quoted text, or a platform's backup whose ID is 26 random characters. In "no backup ID", the ID is what the user asked for. */
+const UNDATED_ID =
   /"[^"\n]*"|(?<![\w-]|\bno )(?:[Tt]he )?((?:[Ss]afety )?[Bb]ackup) [a-z2-7]{26}\b(?:,(?= made ))?/g;
 const ID_DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 
@@ -71,10 +71,10 @@ function withoutBackupIds(sentence: string, now: Date): string {
   const dated = sentence.replace(DATED_ID, (match, noun?: string, time?: string) =>
     noun === undefined ? match : `the ${noun} of ${time ?? ''}`,
   );
-  const withoutUpsunIds = dated.replace(UPSUN_ID, (match, noun?: string) =>
+  const withoutUndatedIds = dated.replace(UNDATED_ID, (match, noun?: string) =>
     noun === undefined ? match : withArticle(noun, match),
   );
-  return withoutUpsunIds.replace(
+  return withoutUndatedIds.replace(
     BACKUP_ID,
     (match, _, noun?: string, digits?: string, ownTime?: string) => {
       if (noun === undefined || digits === undefined) return match;

@@ -80,6 +80,7 @@ describe('The packaged extension', () => {
     await writeFile(join(cwd, 'package.json'), JSON.stringify(manifest));
     for (const file of ['LICENSE', 'CHANGELOG.md', 'media/extensionPage.md'])
       await writeFile(join(cwd, file), 'A text');
+    await writeFile(join(cwd, '.vscodeignore'), 'CHANGELOG.md');
     await writeFile(join(cwd, 'media/large.png'), randomBytes(5_000_000));
     const script = join(repositoryRoot, 'scripts/package.mjs');
     await assert.rejects(run(process.execPath, [script], { cwd }), /the limit is 5000000/);

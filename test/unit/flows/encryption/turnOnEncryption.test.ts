@@ -29,7 +29,10 @@ describe('Turning encryption on', () => {
     const { encryption } = await turnOnEncryption(caller, scheduled);
     assert.deepEqual(encryption, { passphrase: { secret: 'prod.passphrase' } });
     assert.deepEqual(saved(), { encryption });
-    assert.match(shown.join(), /^warning: If an agent .* CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE/);
+    assert.match(
+      shown.join(),
+      /^warning: If the scheduled backups .* CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE/,
+    );
   });
 
   it('does not warn if the schedules read the stored passphrase', async () => {

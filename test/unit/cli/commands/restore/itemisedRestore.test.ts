@@ -286,7 +286,7 @@ describe('a restore of selected objects on the command line', () => {
     assert.match(again.out, /Nothing to do\n {2}.*already matches/);
     const stuck = await run([...to, '--yes'], world({}, only('cannot')));
     assert.equal(stuck.code, 3);
-    assert.match(stuck.err, /\(1 blocked\)/);
+    assert.match(stuck.err, /because 1 is blocked/);
     const blocker = { severity: 'blocker', code: 'a.b', title: 'No' } as const;
     const blocked = { ...only('leave'), items: [blocker] };
     assert.equal((await run([...to, '--yes'], world({}, blocked))).code, 3);

@@ -43,6 +43,7 @@ describe('doctor, on the reasons of the verdict', () => {
         (code) => checkBackups(cluster(), atRisk([code], file), NOW).state === 'bad',
       ).sort();
     const always = [
+      'clusterReplaced',
       'emptied',
       'onlyCopy',
       'otherCluster',
