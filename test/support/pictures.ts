@@ -49,6 +49,7 @@ async function overview(shoot: TakeScreenshot): Promise<void> {
   const page = window.customEditorFrame();
   try {
     await window.openView('Cluster Backup');
+    await window.page.locator('.pane-header', { hasText: 'Activity' }).click();
     await window.expand(VIEW, /^consul/);
     await window.runCommand('Cluster Backup: Show Status Overview');
     await page.getByRole('heading', { name: /^\d+ of \d+/ }).waitFor();
@@ -73,13 +74,15 @@ async function overview(shoot: TakeScreenshot): Promise<void> {
   }
 }
 
-/** The mocks begin with a failed backup each, whose red mark would need explaining beside a green verdict. */
+/** The mocks begin with a failed or unusable backup each, whose red mark would need explaining beside a green verdict. */
 async function deleteFailedBackups(sandbox: Sandbox): Promise<void> {
   const { hosted } = JSON.parse(await runCli(sandbox, 'list', '--json')) as {
     hosted: { cluster: string; backups: HostedBackup[] }[];
   };
   for (const { cluster, backups } of hosted)
-    for (const { id } of backups.filter(({ state }) => state === 'failed'))
+    for (const { id } of backups.filter(
+      ({ state, restore }) => state === 'failed' || typeof restore === 'string',
+    ))
       await runCli(sandbox, 'manage', 'delete', id, '--cluster', cluster, '--yes');
 }
 
