@@ -6,17 +6,19 @@ import { ageText, counted, spanText } from '../../text/figures';
 import type { SettingRow } from './settingRow';
 
 /** Returns the result of the last rehearsal, if the cluster has a backup that can be rehearsed. */
-export function restoreTestRow(entry: ClusterEntry, now: Date): SettingRow | undefined {
+export function rehearsalRow(entry: ClusterEntry, now: Date): SettingRow | undefined {
   if (entry.definition.loadRehearsal === undefined || entry.backups.length === 0) return undefined;
   const [last] = entry.backups
     .flatMap(({ files }) => files.flatMap(({ manifest }) => manifest.drill ?? []))
     .sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
   const row: Omit<SettingRow, 'value'> = {
-    name: 'Restore test',
-    details: ['A test restores a backup into a temporary system, and does not change the cluster.'],
+    name: 'Rehearsal',
+    details: [
+      'A rehearsal restores a backup into a temporary system, and does not change the cluster.',
+    ],
     buttons: [['Test Restore…', commands.rehearseRestore]],
   };
-  if (last === undefined) return { ...row, value: 'Not tested yet' };
+  if (last === undefined) return { ...row, value: 'None yet' };
   const age = ageText(last.at, now);
   if (last.result !== 'ok') return { ...row, value: `Failed ${age}`, tone: 'warning' };
   const part = last.partial ? ' for a part of the backup' : '';

@@ -21,7 +21,7 @@ import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
 import { copyTargets } from '../store/copyLocations';
 import { CHANGE_CONNECTION } from '../ui/messages/fixButtons';
 import { isPlatformUnread, outsideSteps } from '../ui/setupSteps';
-import { restoreTestRow, unencryptedText } from './backupFacts';
+import { rehearsalRow, unencryptedText } from './backupFacts';
 import type { SettingButton, SettingRow } from './settingRow';
 
 export interface ShownCluster {
@@ -40,7 +40,7 @@ export function settingRows(cluster: ShownCluster, now: Date): SettingRow[] {
     CAN.backupFolder(entry) && backupFolderRow(entry),
     copiesRow(cluster),
     CAN.backupFolder(entry) && encryptionRow(entry),
-    restoreTestRow(entry, now),
+    rehearsalRow(entry, now),
     alertsRow(entry),
     connectionRow(entry),
     nameRow(entry),

@@ -100,7 +100,7 @@ function countWords(entry: ClusterEntry, listing: HostedListingState) {
   return [
     count > 0 ? String(count) : isUnknown && 'unknown',
     ...problemCounts(allBackups(entry, listing)),
-    hasFailed && count > 0 && (backups ? 'not up to date' : 'not all'),
+    hasFailed && count > 0 && (backups ? 'not up to date' : 'some could not be listed'),
     exports && inFolder > 0 && counted(inFolder, exports.title.toLowerCase()),
   ];
 }

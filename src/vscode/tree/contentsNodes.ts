@@ -62,7 +62,7 @@ export function groupNode(
         words: items && [
           String(items.length),
           failing > 0 && `${failing} failing`,
-          warning && 'not all',
+          warning && 'some could not be listed',
           error && 'not up to date',
         ],
       };

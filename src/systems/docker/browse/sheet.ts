@@ -212,7 +212,9 @@ const RAFT_USE =
 function swarmStateText({ parts, only, raft }: SwarmManifest): string {
   if (raft !== undefined) return 'Covered, with the Raft state';
   if (!parts.includes('definitions')) return 'Not covered';
-  return only ? 'Covered only for the selected objects' : 'Covered by its definitions';
+  return only
+    ? 'Only the selected objects are created again'
+    : 'Its objects are created again from their definitions';
 }
 
 const SERVICE_LIST_VERDICT: Notice = {

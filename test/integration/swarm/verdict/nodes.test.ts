@@ -88,7 +88,7 @@ describe('The verdict of a swarm whose stack has its data on a worker @repeatabl
     await run('export prod ./exported.swarm.tar');
     assert.match(
       await run('show ./exported.swarm.tar'),
-      /Swarm state:? Covered by its definitions/,
+      /Swarm state:? Its objects are created again/,
     );
   });
 

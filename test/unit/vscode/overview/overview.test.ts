@@ -8,7 +8,7 @@ import { clusterState, type Findings, silentState } from '../../../../src/sheets
 import { systemById } from '../../../../src/systems/registry';
 import { backupMarks } from '../../../../src/vscode/overview/backupMarks';
 import { clusterSummary } from '../../../../src/vscode/overview/clusterSummary';
-import { restoreTestRow, unencryptedText } from '../../../../src/vscode/status/backupFacts';
+import { rehearsalRow, unencryptedText } from '../../../../src/vscode/status/backupFacts';
 import { asMissing } from '../../../../src/vscode/store/missingClusters';
 import { sampleEntry } from '../../../support/editor/entries';
 
@@ -129,7 +129,7 @@ describe('a cluster in the overview', () => {
       'Next backup due 4 May 02:00',
       'Copied to 1 of 2 locations',
     ]);
-    assert.equal(restoreTestRow(entry, now)?.value, 'Passed 2 hours ago, in 14 seconds');
+    assert.equal(rehearsalRow(entry, now)?.value, 'Passed 2 hours ago, in 14 seconds');
     assert.deepEqual(buttons, []);
   });
 
