@@ -210,8 +210,8 @@ const RAFT_USE =
   'The Raft state is needed only to keep the swarm’s ID, its certificates, and secrets whose values are not stored';
 
 function swarmStateText({ parts, only, raft }: SwarmManifest): string {
-  if (raft !== undefined) return 'Covered, with the Raft state';
-  if (!parts.includes('definitions')) return 'Not covered';
+  if (raft !== undefined) return 'Protected, with the Raft state';
+  if (!parts.includes('definitions')) return 'Not protected';
   return only
     ? 'Only the selected objects are created again'
     : 'Its objects are created again from their definitions';
