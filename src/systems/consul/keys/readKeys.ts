@@ -3,13 +3,7 @@ import { parseExact } from '../../shared/exactJson';
 import type { ConsulClient } from '../api/client';
 import { type LiveKey, liveKeySchema } from '../api/liveKey';
 import { consulErrors } from '../errors';
-import {
-  halves,
-  isTooLarge,
-  MAX_STEPS,
-  transact,
-  urlPathOf,
-} from './transaction';
+import { halves, isTooLarge, MAX_STEPS, transact, urlPathOf } from './transaction';
 
 /**
  * Yields those of these keys that exist, and keeps the values of only one transaction in memory.
