@@ -128,18 +128,18 @@ describe('A person whose restore is interrupted', function () {
 
   it('sees a restore of another process run, and be killed', async () => {
     await watchAndKillCli('silent');
-    assert.deepEqual([await read('app/'), await read('app/mode')], ['', 'bad']);
+    assert.deepEqual([await read('app/'), await read('app/mode')], ['', 'good']);
   });
 
   it('goes back from exactly the keys that were written', async () => {
     await put('app/later', 'kept');
     await button('Go Back…').click();
-    await button('Undo…').click();
-    await workbench.answerDialog(/^Undo/);
-    await workbench.page.getByRole('tab', { name: 'Undo result: prod' }).waitFor();
+    await confirmRestore();
+    await heading('Restored');
     const keys = await Promise.all(['app/', 'app/mode', 'app/later'].map(read));
     assert.deepEqual(keys, [undefined, 'bad', 'kept']);
-    await workbench.page.getByRole('tab', { name: 'Restore result: prod' }).click();
+    await workbench.hideNotifications();
+    await workbench.openRow('Activity', /^Restore prod(?!.*done)/);
     await page().getByRole('main').getByText('It is no longer unfinished.').waitFor();
   });
 
@@ -147,9 +147,9 @@ describe('A person whose restore is interrupted', function () {
     await watchAndKillCli('lost');
     await button('Finish Restore…').click();
     await page().getByText('Finishes a restore').waitFor();
-    // Each of the two keys is written by one transaction, and then read by another.
+    // One transaction writes both keys, and another reads them.
     let transactions = 0;
-    const isCheck = (method: string) => isWrite(method) && ++transactions > 2;
+    const isCheck = (method: string) => isWrite(method) && ++transactions > 1;
     await Promise.all([stall('lost', isCheck), confirmRestore()]);
     await workbench.answerNotification(/Restore prod/, 'Cancel');
     await heading('Restored, without a complete check');
