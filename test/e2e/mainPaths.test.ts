@@ -199,7 +199,7 @@ describe('A person with the packaged extension @repeatable', function () {
 
   it('sees on the backup’s page what has changed, pins it, and sets how long backups are kept', async () => {
     await workbench.openRow(VIEW, SECOND_BACKUP);
-    await seeOnPage(/\d+ objects? added/);
+    await seeOnPage(/\d+ added/);
     await seeOnPage('Until you delete it');
     await workbench.screenshotsInThemes('main-backup');
     await page().getByRole('button', { name: 'Show Changes' }).click();
