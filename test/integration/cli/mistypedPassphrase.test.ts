@@ -103,7 +103,7 @@ describe('A passphrase from the environment', function () {
         await run(`${command} --yes --passphrase-env OLD`, 'open seasme');
       }
       const opened = await run('passphrase prod', 'open sesame');
-      assert.equal(opened.match(/\.safety\.snap\.gpg .*current passphrase/g)?.length, 3);
+      assert.equal(opened.match(/\.safety\.\S+\.gpg .*current passphrase/g)?.length, 3);
 
       const plan = `restore ${basename(plain)} --only kv/mistyped --dry-run`;
       await change('later');

@@ -6,7 +6,7 @@ import { showObjectActions } from '../../../../src/vscode/contents/browseContent
 import { compareBackup } from '../../../../src/vscode/contents/compareBackups';
 import { openObject } from '../../../../src/vscode/documents/objectDocuments';
 import { showHistory } from '../../../../src/vscode/history/showHistory';
-import { showUndoPlan, undoChanges } from '../../../../src/vscode/restore/undoChanges';
+import { undoChanges } from '../../../../src/vscode/restore/undoChanges';
 import { restoreBackup } from '../../../../src/vscode/restore/restoreBackup';
 import { restoreFile } from '../../../../src/vscode/restore/restoreFile';
 import { freePort } from '../../../programs/ports';
@@ -339,10 +339,15 @@ describe('Browsing a backup @repeatable', function () {
     );
     await put('app/unrelated', 'two');
     const revert = shownPlanOf('prod')?.outcome?.revert;
-    assert.ok(typeof revert === 'object' && revert.by === 'undo');
-    const { safetyBackup: from, paths } = revert;
-    const request = { entry: entry(), from, to: undefined, choices: { only: paths } };
-    await runPlan(await showUndoPlan(services, request));
+    assert.ok(typeof revert === 'object' && revert.by === 'restore');
+    const findSafety = () => entry().backups.find(({ id }) => id === revert.safetyBackup);
+    await until('the safety backup', () => findSafety() !== undefined);
+    const safety = { ...argument(), backup: findSafety() };
+    const { choices } = revert;
+    const reverted = restoreBackup(services, safety as never, { dryRun: false, choices });
+    await until('the plan', () => shownPlanOf('prod')?.state === 'planned');
+    handlePlanRequest('prod', { type: 'restore', edit: 0 });
+    await reverted;
     const read = async (key: string) =>
       String((await consul.request('GET', `/v1/kv/${key}?raw`)).body);
     assert.deepEqual(
