@@ -345,6 +345,8 @@ describe('Browsing a backup @repeatable', function () {
     const safety = { ...argument(), backup: findSafety() };
     const { choices } = revert;
     const reverted = restoreBackup(services, safety as never, { dryRun: false, choices });
+    // Until then, the page of the first restore has this key.
+    await until('the new page', () => shownPlanOf('prod')?.outcome === undefined);
     await until('the plan', () => shownPlanOf('prod')?.state === 'planned');
     handlePlanRequest('prod', { type: 'restore', edit: 0 });
     await reverted;

@@ -232,7 +232,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
         ['backupGroup', 'backupGroup'],
       );
       const [x, main] = rows;
-      assert.match((item(group()).tooltip as vscode.MarkdownString).value, /Git does not change/);
+      assert.match((item(group()).tooltip as vscode.MarkdownString).value, /not change your Git/);
       assert.deepEqual([item(x).label, item(main).label], ['feature/x', 'main']);
       assert.match(String(item(main).description), /^2 · 2 hours ago$/);
       assert.match(
@@ -426,7 +426,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const { ui, done } = begin({ confirm: true });
       await until('the page', () => page()?.state === 'planned');
       assert.equal(page()?.system, 'Upsun / Platform.sh');
-      assert.match(page()?.covers ?? '', /Git does not change/);
+      assert.match(page()?.covers ?? '', /not change your Git/);
       const choices = { answers: { target: 'feature/x' } };
       handlePlanRequest('shop', { type: 'choose', edit: 1, choices, safetyBackup: false });
       await until('the other plan', () => page()?.state === 'planned' && page()?.edit === 1);
