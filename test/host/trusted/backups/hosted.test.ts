@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
+import { defined } from '../../../../src/core/util/defined';
 import { backupOfFile } from '../../../../src/core/backups/backup';
 import type { Operations } from '../../../../src/runtime/operations';
 import { coreErrors, rewordError } from '../../../../src/core/errors';
@@ -139,7 +140,11 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       planBackup: () => ({ items: [] }),
       backup: () => ({ hosted: newest }),
       planRestore: ({ choices, safetyBackup }) =>
-        restorePlan({ choices: choices ?? {}, safetyBackup }),
+        restorePlan({
+          choices: choices ?? {},
+          safetyBackup,
+          ...defined({ safetyGroup: choices?.answers?.['target'] }),
+        }),
       restore: () => ({ checks: [], hosted: newest, safetyBackup: 'before-1' }),
       planHostedRemove: () => ({
         backup: newest,
