@@ -344,6 +344,7 @@ describe('Browsing a backup @repeatable', function () {
     await until('the safety backup', () => findSafety() !== undefined);
     const safety = { ...argument(), backup: findSafety() };
     const { choices } = revert;
+    assert.ok(choices);
     const reverted = restoreBackup(services, safety as never, { dryRun: false, choices });
     // Until then, the page of the first restore has this key.
     await until('the new page', () => shownPlanOf('prod')?.outcome === undefined);
