@@ -149,3 +149,6 @@ export function plainEnvironment(env = process.env): NodeJS.ProcessEnv {
     /^(npm_(package|lifecycle)_|npm_config_(local_prefix|prefix|global_prefix)$|npm_(command|execpath|node_execpath)$|INIT_CWD$|VSCODE_|ELECTRON_RUN_AS_NODE$|NODE_OPTIONS$)/;
   return Object.fromEntries(Object.entries(env).filter(([name]) => !inherited.test(name)));
 }
+
+/** The Node.js that the command line needs. In the extension host, `process.execPath` is the editor's older one. */
+export const installedNode = (): string => findOnPath('node') ?? process.execPath;

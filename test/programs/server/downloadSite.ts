@@ -7,7 +7,7 @@ import { ensureDebianPackage } from '../debian';
 import { cacheFolder, ensureCachedFolder, removeFolder } from '../folders';
 import { noLog } from '../log';
 import { freePort } from '../ports';
-import { run } from '../processes';
+import { installedNode, run } from '../processes';
 import { ensureRestic } from '../storage/restic';
 
 type Program = 'node' | 'restic';
@@ -20,7 +20,7 @@ const FILES = { node: `${NODE}.tar.gz`, restic: `${RESTIC}.bz2` };
 export function ensureDownloads(): Promise<string> {
   return ensureCachedFolder(join(cacheFolder(), `downloads-${NODE}`), async (cwd) => {
     await mkdir(join(cwd, NODE, 'bin'), { recursive: true });
-    await copyFile(process.execPath, join(cwd, NODE, 'bin/node'));
+    await copyFile(installedNode(), join(cwd, NODE, 'bin/node'));
     await run('tar', ['-I', 'gzip -1', '-cf', FILES.node, NODE], { cwd });
     await removeFolder(join(cwd, NODE));
     await copyFile(await ensureRestic(), join(cwd, RESTIC));

@@ -6,7 +6,7 @@ import { waitUntilReady } from '../docker/labNetwork';
 import { repositoryRoot, temporaryFolder } from '../folders';
 import { type Log, noLog } from '../log';
 import { MissingPart } from '../missingPart';
-import { run, startProcess } from '../processes';
+import { installedNode, run, startProcess } from '../processes';
 import { startRelay } from '../relay';
 import { startDownloadSite } from './downloadSite';
 
@@ -58,7 +58,7 @@ export async function startLaptop(log: Log = noLog) {
       '--uts',
       '--mount',
       `--wd=${at('home')}`,
-      process.execPath,
+      installedNode(),
       join(repositoryRoot, 'dist/cli.js'),
       ...args,
     ],

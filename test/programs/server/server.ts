@@ -8,7 +8,7 @@ import { makeNode, runInNode } from '../docker/labNode';
 import { repositoryRoot, temporaryFolder } from '../folders';
 import { listensAtPath, listensOnPort } from '../listening';
 import { type Log, noLog } from '../log';
-import { run, startProcess } from '../processes';
+import { installedNode, run, startProcess } from '../processes';
 import { startRelay } from '../relay';
 import { ensureRestic } from '../storage/restic';
 import { waitFor } from '../wait';
@@ -70,7 +70,7 @@ export async function startServer(laptop: Laptop, options: ServerOptions = {}) {
   await copyFile(`${laptop.key}.pub`, at('user.pub'));
   await runInNode(node, 'mount', '--bind', at('srv'), '/srv');
   const installed = [
-    ...(programs.includes('node') ? [process.execPath] : []),
+    ...(programs.includes('node') ? [installedNode()] : []),
     ...(programs.includes('restic') ? [await ensureRestic()] : []),
     ...(engine ? [engine.cli, await ensureCompose(log)] : []),
   ];

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 const HIDDEN_VARIABLES =
   /^(CONSUL_|DOCKER_|VAULT_|BAO_|NOMAD_|UPSUN_|DCOS_|KUBECONFIG$|KUBERNETES_|AWS_|CLUSTER_BACKUP_(?!CACHE$))/;
+const CLOSED_PORT = 'http://127.0.0.1:1';
 
 /** Points the search for servers at a missing socket, so that it never finds one of this machine. */
 export function withoutLocalServers(folder: string): Record<string, string> {
@@ -12,7 +13,13 @@ export function withoutLocalServers(folder: string): Record<string, string> {
 
 /** Like `isolatedEnvironment`, for an editor window. */
 export async function windowEnvironment(folder: string): Promise<NodeJS.ProcessEnv> {
-  return { ...(await isolatedEnvironment(folder)), ...withoutLocalServers(folder) };
+  return {
+    ...(await isolatedEnvironment(folder)),
+    ...withoutLocalServers(folder),
+    // A test that needs a download starts a stand-in. Any other must not reach the makers' sites.
+    CLUSTER_BACKUP_NODE_MIRROR: CLOSED_PORT,
+    CLUSTER_BACKUP_RESTIC_MIRROR: CLOSED_PORT,
+  };
 }
 
 /** Returns an environment that hides the user's own configuration, clusters and keys. */
