@@ -55,11 +55,6 @@ const UTC_TIME =
 /** A quoted text, or a backup that is named by its ID. The first ten digits of an ID are the time when it was saved. */
 const BACKUP_ID =
   /"[^"\n]*"|(?<![\w-])((?:the )?)((?:safety )?backup) (0[0-9A-Z]{9})[0-9A-Z]{16}\b(,? (?:from|made) )?/gi;
-/** A quoted text, or a backup on a platform, whose time follows its ID in brackets. */
-const DATED_ID = /"[^"\n]*"|(?<![\w-])((?:safety )?backup) [\w-]+ \((\d{4}-[\d :-]+ UTC)\)/g;
-/** A quoted text, or a platform's backup whose ID is 26 random characters. In "no backup ID", the ID is what the user asked for. */
-const UNDATED_ID =
-  /"[^"\n]*"|(?<![\w-]|\bno )(?:[Tt]he )?((?:[Ss]afety )?[Bb]ackup) [a-z2-7]{26}\b(?:,(?= made ))?/g;
 const ID_DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 
 function withArticle(noun: string, replaced: string): string {
@@ -68,13 +63,7 @@ function withArticle(noun: string, replaced: string): string {
 
 /** Nobody types an ID in the editor, whose lists name a backup by its time. */
 function withoutBackupIds(sentence: string, now: Date): string {
-  const dated = sentence.replace(DATED_ID, (match, noun?: string, time?: string) =>
-    noun === undefined ? match : `the ${noun} of ${time ?? ''}`,
-  );
-  const withoutUndatedIds = dated.replace(UNDATED_ID, (match, noun?: string) =>
-    noun === undefined ? match : withArticle(noun, match),
-  );
-  return withoutUndatedIds.replace(
+  return sentence.replace(
     BACKUP_ID,
     (match, _, noun?: string, digits?: string, ownTime?: string) => {
       if (noun === undefined || digits === undefined) return match;

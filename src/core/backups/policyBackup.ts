@@ -251,7 +251,8 @@ export function isReadable({ missing, copies, copyOnly }: PolicyBackup): boolean
   return copyOnly === undefined && (!missing || copies !== undefined);
 }
 
-/** `backup 01M7… from 2026-05-04 02:00:00Z`. */
-export function backupName({ id, created, undated }: PolicyBackup): string {
-  return `backup ${id}${undated ? '' : ` from ${utcTimeText(created)}`}`;
+/** `backup 01M7… from 2026-05-04 02:00:00Z`. The ID that a platform has given is left out, because it can be any text. */
+export function backupName({ id, created, undated, hosted }: PolicyBackup): string {
+  if (undated) return `backup ${id}`;
+  return `${hosted ? 'the backup' : `backup ${id}`} from ${utcTimeText(created)}`;
 }

@@ -1,5 +1,6 @@
+import { capitalised } from '../../text/figures';
 import { advise, fixedBy } from '../advice';
-import type { PolicyBackup } from '../backups/policyBackup';
+import { backupName, type PolicyBackup } from '../backups/policyBackup';
 import { halfRestoredText, resumeAdvice } from '../backups/halfRestored';
 import { backUpAgain } from '../protection/reasons';
 
@@ -15,17 +16,18 @@ export function unfinishedRestoreReason(backups: readonly PolicyBackup[], cluste
 }
 
 export function halfRestoredReason(
-  { id, halfRestored }: PolicyBackup,
+  backup: PolicyBackup,
   cluster: string,
   mode: string | undefined,
   isUnfinished: boolean,
 ) {
+  const { halfRestored } = backup;
   if (halfRestored === undefined) return undefined;
   const first = isUnfinished ? advise`${resumeAdvice(cluster)} Then` : 'To save the current state,';
   return {
     code: 'halfRestored',
     label: 'half-restored backup',
-    text: `Backup ${id} was made during an unfinished restore. ${halfRestoredText(halfRestored)}`,
+    text: `${backup.hosted ? capitalised(backupName(backup)) : `Backup ${backup.id}`} was made during an unfinished restore. ${halfRestoredText(halfRestored)}`,
     ...fixedBy(advise`${first} ${backUpAgain(cluster, mode)}.`, 'backUp'),
   } as const;
 }

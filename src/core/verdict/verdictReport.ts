@@ -57,21 +57,30 @@ function protectionCounts(protection: readonly Protection[]) {
   };
 }
 
-/** The state and the backup: `Restorable from backup 01M7…, made 38 minutes ago.` */
-export function verdictHeadline({ state, backupId, ageSeconds, reasons }: VerdictReport): string {
+/**
+ * The state and the backup: `Restorable from backup 01M7…, made 38 minutes ago.`
+ *
+ * @param by `age` leaves out the ID, where nobody types it
+ */
+export function verdictHeadline(
+  { state, backupId, ageSeconds, reasons }: VerdictReport,
+  by: 'id' | 'age' = 'id',
+): string {
   if (state === 'unknown') return 'Unknown whether the cluster can be restored.';
   if (backupId === undefined) return `${VERDICT_TITLES[state]}.`;
-  const made = ageSeconds === undefined ? '' : `, made ${ageText(0, ageSeconds * 1000)}`;
+  const made = ageSeconds === undefined ? undefined : `made ${ageText(0, ageSeconds * 1000)}`;
+  const isByAge = by === 'age' && made !== undefined;
+  const backup = isByAge ? `the backup ${made}` : `backup ${backupId}${made ? `, ${made}` : ''}`;
+  const subject = made && !isByAge ? `${backup},` : backup;
   if (reasons.some(({ code }) => code === 'clusterReplaced'))
     return 'At risk: the backups are of another cluster.';
   if (reasons.some(({ code }) => code === 'rehearsalFailed'))
-    return `At risk: backup ${backupId}${made && `${made},`} could not be restored in its rehearsal.`;
+    return `At risk: ${subject} could not be restored in its rehearsal.`;
   if (state === 'atRisk' && reasons.some(({ code }) => code === 'notReached'))
-    return `At risk: some nodes are not in backup ${backupId}${made}.`;
-  if (reasons.some(({ code }) => code === 'empty'))
-    return `At risk: backup ${backupId}${made && `${made},`} contains nothing.`;
+    return `At risk: some nodes are not in ${backup}.`;
+  if (reasons.some(({ code }) => code === 'empty')) return `At risk: ${subject} contains nothing.`;
   const title = state === 'atRisk' ? 'At risk, but restorable' : VERDICT_TITLES[state];
-  return `${title} from backup ${backupId}${made}.`;
+  return `${title} from ${backup}.`;
 }
 
 /** The headline, all reasons, and the step that fixes the first. */

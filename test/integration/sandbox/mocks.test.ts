@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { HostedBackup } from '../../../src/core/model/model';
+import { utcMinuteText } from '../../../src/systems/upsun/timeText';
 import { temporaryFolder } from '../../programs/folders';
 import {
   type MockCluster,
@@ -87,6 +88,6 @@ describe('The mocks that the sandbox offers', function () {
     assert.equal(after.length, before.length);
     const gone = before.filter(({ id }) => !after.some((one) => one.id === id));
     assert.equal(gone.length, 1);
-    assert.ok(plan.out.includes(gone[0]?.id ?? '?'), plan.out);
+    assert.ok(plan.out.includes(utcMinuteText(gone[0]?.created ?? '?')), plan.out);
   });
 });

@@ -160,9 +160,7 @@ describe('Upsun: the adapter for backups on the platform', function () {
     const line = (await plan()).items.find(({ code }) => code === 'upsun.evicts');
     assert.equal(line?.severity, 'warning');
     assert.equal(line.destructive, true);
-    assert.ok(
-      line.title.includes(`${oldest?.id ?? '?'} (${utcMinuteText(oldest?.created_at ?? '?')})`),
-    );
+    assert.ok(line.title.includes(`the backup of ${utcMinuteText(oldest?.created_at ?? '?')}`));
     await expectHosted(
       site.operations.backup({ cluster, mode: 'live', on: 'main' }, site.context()),
     );

@@ -4,6 +4,7 @@ import { restoredMessage } from '../../../src/sheets/restoreOutcome';
 import { platformBackupsOf } from '../../../src/core/backups/platformBackups';
 import { newestRestorable } from '../../../src/core/backups/restorable';
 import type { HostedRestorePlan } from '../../../src/core/model/plan';
+import { utcMinuteText } from '../../../src/systems/upsun/timeText';
 import type { Backup } from '../../mocks/upsun/model';
 import { expectHostedPlan } from '../../support/expectResult';
 import { UpsunFixture } from './fixture';
@@ -61,7 +62,10 @@ describe('Upsun: a restore', function () {
     assert.equal(planned.possible, true);
     const replaces = planned.items.find(({ code }) => code === 'upsun.replaces');
     assert.equal(replaces?.destructive, true);
-    assert.ok(replaces.title.includes('main (production)') && replaces.detail?.includes(backup.id));
+    assert.ok(
+      replaces.title.includes('main (production)') &&
+        replaces.detail?.includes(utcMinuteText(backup.created_at)),
+    );
     const code = planned.items.find((line) => line.code === 'upsun.code');
     assert.match(code?.title ?? '', /Git does not change/);
     const run = site.context();
@@ -196,7 +200,7 @@ describe('Upsun: a restore', function () {
     const planned = await plan(manual('main'), { target: 'staging' }, true);
     assert.equal(planned.safetyBackup, true);
     const line = planned.items.find(({ code }) => code === 'upsun.evicts');
-    assert.ok(line?.title.includes(oldest.id), line?.title);
+    assert.ok(line?.title.includes(utcMinuteText(oldest.created_at)), line?.title);
     await site.refused(carryOut(planned), 'core.notRestorable');
     assert.ok(manualIds('staging').includes(oldest.id));
     const without = await plan(manual('main'), { target: 'staging' }, false);
@@ -242,7 +246,7 @@ describe('Upsun: a restore', function () {
     const other = await plan(next, {}, true, ['upsun.evicts']);
     assert.equal(other.safetyBackup, true);
     const line = other.items.find(({ code }) => code === 'upsun.evicts');
-    assert.ok(line?.title.includes(oldest.id), line?.title);
+    assert.ok(line?.title.includes(utcMinuteText(oldest.created_at)), line?.title);
     await carryOut(other);
     assert.ok(!backups.includes(oldest) && backups.includes(next));
   });

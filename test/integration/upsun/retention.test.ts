@@ -7,6 +7,7 @@ import { UpsunConnections } from '../../../src/systems/upsun/api/connections';
 import { UpsunRetention } from '../../../src/systems/upsun/retention/retention';
 import { createOperations, type Operations } from '../../../src/runtime/operations';
 import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
+import { utcMinuteText } from '../../../src/systems/upsun/timeText';
 import { waitFor } from '../../programs/wait';
 import { startUpsunMock } from '../../mocks/upsun/server';
 import type { UpsunMock, UpsunMockOptions } from '../../mocks/upsun/contract';
@@ -215,7 +216,7 @@ describe('Upsun: the retention settings', function () {
     const [main, eu] = goes;
     assert.match(
       main?.title ?? '',
-      /^\d backups? of main will be deleted earlier: backup \w+ \(.* UTC\) (immediately|on \d{4}-\d\d-\d\d)/,
+      /^\d backups? of main will be deleted earlier: the backup of .* UTC (immediately|on \d{4}-\d\d-\d\d)/,
     );
     assert.equal(
       goes.every(({ destructive, severity }) => destructive === true && severity === 'warning'),
@@ -226,11 +227,11 @@ describe('Upsun: the retention settings', function () {
       .filter(({ group, automated }) => group === 'main' && !automated)
       .slice(-1);
     const stays = existing.find(({ group, automated }) => group === 'main' && !automated);
-    assert.ok(main && older && main.title.includes(older.id));
-    assert.ok(stays && !main.title.includes(stays.id));
+    assert.ok(main && older && main.title.includes(utcMinuteText(older.created ?? '?')));
+    assert.ok(stays && !main.title.includes(utcMinuteText(stays.created ?? '')));
     assert.match(
       main.detail ?? '',
-      /UTC\), which is manual, will be deleted immediately: the policy keeps only 1 .*\. Currently it is kept/,
+      /UTC, which is manual, will be deleted immediately: the policy keeps only 1 .*\. Currently it is kept/,
     );
     assert.match(eu?.title ?? 'of main-eu', /of main-eu/);
     // A longer retention deletes nothing.

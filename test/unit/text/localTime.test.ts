@@ -40,25 +40,9 @@ describe('Times in the editor', () => {
     assert.equal(withLocalTimes(names, NOW), names);
   });
 
-  it('name a backup on a platform by its time instead of its ID', () => {
-    const text = 'It replaces backup f354k5u6hn (2026-05-03 10:00 UTC) in main.';
-    assert.match(withLocalTimes(text, NOW), /^It replaces the backup of 3 May [\d:]+ in main\.$/);
-  });
-
-  it('name a backup of Upsun by its time in a verdict, and by no ID in a blocker', () => {
-    const id = 'f354k5u6hnf354k5u6hnf354k5';
-    const shown = (text: string) => withLocalTimes(text.replace('ID', id), NOW).replace(id, 'ID');
-    assert.equal(
-      shown('Restorable from backup ID, made 2 hours ago.'),
-      'Restorable from the backup made 2 hours ago.',
-    );
-    assert.match(
-      shown('The rehearsal of backup ID from 2026-05-03 10:00:00Z failed.'),
-      /^The rehearsal of the backup from 3 May [\d:]+ failed\.$/,
-    );
-    assert.equal(shown("The backup ID can't be restored"), "The backup can't be restored");
-    for (const text of ['It has no backup ID.', 'Run cluster-backup restore ID.'])
-      assert.equal(shown(text), text);
+  it('leave the ID of a platform’s backup as it is', () => {
+    const text = 'The backup f354k5u6hnf354k5u6hnf354k5 has changed.';
+    assert.equal(withLocalTimes(text, NOW), text);
   });
 });
 

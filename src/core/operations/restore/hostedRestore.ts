@@ -55,7 +55,7 @@ export async function prepareHostedRestore(
   assertRestorable(plan, now.items);
   if (now.fingerprint !== plan.fingerprint) {
     throw coreErrors.planChanged({
-      message: `The backup ${backup.name} has changed since the plan was made. Nothing was changed in the cluster.`,
+      message: `The backup has changed since the plan was made. Nothing was changed in the cluster.`,
     });
   }
   if (safetyBackup && now.noSafetyBackup !== undefined) {

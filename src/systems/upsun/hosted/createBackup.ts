@@ -175,8 +175,7 @@ export async function createUpsunBackup(
     );
   const isNamed = ended.some(({ payload }) => payload?.backup_name === created.id);
   const backup = marks.mark(toHostedBackup(created, environment));
-  if (backup.halfRestored)
-    log.warn(`Backup ${backup.id}: ${halfRestoredText(backup.halfRestored)}`);
+  if (backup.halfRestored) log.warn(`The new backup: ${halfRestoredText(backup.halfRestored)}`);
   return { ...backup, ...(!isNamed && { isGuessed: true }) };
 }
 

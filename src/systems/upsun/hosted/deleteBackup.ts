@@ -21,7 +21,7 @@ export async function planUpsunRemove(
   const hosted = marks.mark(toHostedBackup(backup, environment));
   const items: PlanLine[] = [];
   if (!isKept(backup)) {
-    items.push(blocker('upsun.goingAlready', `The backup ${backup.id} is already being deleted`));
+    items.push(blocker('upsun.goingAlready', 'The backup is already being deleted'));
   }
   items.push(
     warning(

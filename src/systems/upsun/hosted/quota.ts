@@ -162,12 +162,12 @@ function limitsText(backups: readonly HostedBackup[], limits: Limits): string {
 
 const CHANGE_LIMIT_HINT = 'You can change the number in the retention settings.';
 
-/** Formats a backup's ID and creation time. */
+/** Names a backup by its time, because its ID is 26 random characters. */
 export function backupLabel({
   id,
   created,
   origin,
 }: Pick<HostedBackup, 'id' | 'created' | 'origin'>): string {
-  const name = `${origin === 'safety' ? 'safety backup' : 'backup'} ${id}`;
-  return created === undefined ? name : `${name} (${utcMinuteText(created)})`;
+  const noun = origin === 'safety' ? 'safety backup' : 'backup';
+  return created === undefined ? `${noun} ${id}` : `the ${noun} of ${utcMinuteText(created)}`;
 }

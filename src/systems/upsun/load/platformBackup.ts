@@ -11,7 +11,7 @@ import type { Survey } from '../export/survey';
 import { BackupMarks } from '../hosted/backupMarks';
 import { CONSISTENT_MODE, createUpsunBackup, tryReadSettings } from '../hosted/createBackup';
 import { removeUpsunBackup } from '../hosted/deleteBackup';
-import { planQuota, replacingAnswer, ROOM_ANSWER } from '../hosted/quota';
+import { backupLabel, planQuota, replacingAnswer, ROOM_ANSWER } from '../hosted/quota';
 
 /** The codes of the changes that need such a backup. */
 export const PLATFORM_BACKUP = { temporary: 'platformBackup', kept: 'keptPlatformBackup' };
@@ -82,7 +82,7 @@ export async function withPlatformBackup(
       next: `Try again, or restore without it: answer ${ROOM_ANSWER}=${SKIP.value}.`,
     }));
   });
-  const wayBack = `Backup ${backup.id} on the platform has ${on} exactly as it was before the restore.`;
+  const wayBack = `On the platform, ${backupLabel(backup)} has ${on} exactly as it was before the restore.`;
   context.log.info(wayBack);
   await writeOr(
     `${wayBack} To use it, run "cluster-backup restore ${shellWord(`${on}/${backup.id}`)} --to ${cluster}", and then ${backUp}.`,

@@ -84,7 +84,7 @@ export async function planUpsunRestore(
     items: applicableLines(
       halfRestoredLine(hosted, marks),
       restorability !== true &&
-        blocker('upsun.notRestorable', `The backup ${backup.id} can't be restored`, restorability),
+        blocker('upsun.notRestorable', "The backup can't be restored", restorability),
       ...targetLines(target, answers, sourceId, all),
       ...invalidAnswerLines(answers),
       existing === undefined
@@ -279,7 +279,7 @@ export async function restoreUpsunBackup(
   const { id } = target;
   if (restorability !== true || id === undefined) {
     const why = restorability === true ? 'The new environment has no name.' : restorability;
-    throw upsunErrors.refused({ message: `The backup ${backup.id} can't be restored: ${why}` });
+    throw upsunErrors.refused({ message: `The backup can't be restored: ${why}` });
   }
   if (target.existing !== undefined) {
     // An activation already deploys the apps, with the data of the parent.

@@ -5,7 +5,7 @@ import type { PlanLine } from '../../../core/model/plan';
 import { applicableLines, blocker, warning, info } from '../../../core/model/planLines';
 import { type EarlierDeletion, earlierDeletions } from '../../../core/retention/forecast';
 import { policyProblems } from '../../../core/config/retentionPolicy';
-import { counted, truncatedListText } from '../../../text/figures';
+import { capitalised, counted, truncatedListText } from '../../../text/figures';
 import { backupLabel } from '../hosted/quota';
 import type { RetentionPolicy, RetainedBackup } from '../../../core/ports';
 import type { BackupMarks } from '../hosted/backupMarks';
@@ -160,7 +160,7 @@ function deletionSummary(affected: readonly EarlierDeletion[], now: Date): strin
 
 function describeDeletion({ backup, before, after, why }: EarlierDeletion, now: Date): string {
   const date = (time: Date) => time.toISOString().slice(0, 10);
-  const made = `${backupLabel(backup)}, which is ${backup.automated ? 'automatic' : 'manual'},`;
+  const made = `${capitalised(backupLabel(backup))}, which is ${backup.automated ? 'automatic' : 'manual'},`;
   const deleted = dateOrImmediatelyText(after, now);
   const kept = before === undefined ? 'permanently' : `until ${date(before)}`;
   return `${made} will be deleted ${deleted}: ${why}. Currently it is kept ${kept}`;

@@ -58,7 +58,7 @@ describe('Upsun: the backup that a new one evicts', () => {
       const line = quotaLine(seen, 'main');
       assert.equal(line.severity, 'warning');
       assert.equal(line.code, 'upsun.evicts');
-      assert.ok(line.title.includes('backup a (2026-11-01 10:00 UTC)'), line.title);
+      assert.ok(line.title.includes('the backup of 2026-11-01 10:00 UTC'), line.title);
       assert.equal(line.destructive, true);
     }
   });
@@ -70,8 +70,8 @@ describe('Upsun: the backup that a new one evicts', () => {
       ['a', 'b'],
     );
     const line = quotaLine(seen, 'main');
-    assert.match(line.title, /backup a \(.*\) and 1 more in main/);
-    assert.match(line.detail ?? '', /backup b \(/);
+    assert.match(line.title, /the backup of 2026-11-01 10:00 UTC and 1 more in main/);
+    assert.match(line.detail ?? '', /the backup of 2026-11-02 /);
   });
 
   const safety = { ...backup('safety', 4), origin: 'safety' } as const;
@@ -91,7 +91,7 @@ describe('Upsun: the backup that a new one evicts', () => {
     assert.deepEqual(replaced([pinned, backup('b', 2), backup('c', 3)], kept(3)), ['b']);
     const line = quotaLine(forecastQuota([pinned, backup('c', 3)], kept(2)), 'main');
     assert.equal(line.severity, 'blocker');
-    assert.match(line.title, /would replace backup pinned .* which is pinned/);
+    assert.match(line.title, /would replace the backup of 2026-11-01 .* which is pinned/);
   });
 
   it('is the one whose stated lifetime ends', () => {
@@ -182,7 +182,7 @@ describe('Upsun: the backup that a new one evicts', () => {
       assert.equal(backupsAtRisk(seen)[0]?.id, 'a');
       const line = quotaLine(seen, 'stage');
       assert.equal(line.severity, 'warning');
-      assert.match(line.title, /may replace backup a/);
+      assert.match(line.title, /may replace the backup of 2026-11-01 /);
       assert.match(line.title, /does not report/);
     }
     // The smallest plan keeps two.
