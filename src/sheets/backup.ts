@@ -30,7 +30,7 @@ import { TO_BE_PRUNED } from './row';
 import { sizeFacts } from './rows/sizeFacts';
 import { dataReadText } from './rows/dataVerification';
 import { needTitle } from '../core/model/restoreNeeds';
-import { FACT, indexTitle, type Position } from '../core/model/backupFacts';
+import { FACT, indexTitle, type Position, unpackedFact } from '../core/model/backupFacts';
 
 /** The decision of a cluster's policy about a backup. Part of the `--json` output. */
 export interface PolicyFacts {
@@ -246,7 +246,7 @@ export function backupFacts(backup: BackupFile, context: BackupContext): List<Fa
     [FACT.raftTerm, snapshot.term],
     // Only Raft gives a snapshot its own ID. Other formats record the swarm, engine or cluster.
     [snapshot.term === undefined ? FACT.source : FACT.snapshot, snapshot.id, { as: 'code' }],
-    [FACT.unpacked, !manifest.incremental && snapshot.size, { as: 'bytes' }],
+    unpackedFact(manifest.incremental ? undefined : snapshot.size),
     modeFact(manifest.mode, context),
     encryptionFact(manifest.encryption),
     rehearsalFact(manifest, context),

@@ -79,17 +79,23 @@ export function hostedFacts(backup: HostedBackup): Fact[] {
   ];
 }
 
-function hostedVerdict(backup: HostedBackup): Notice & { icon: string } {
+export function hostedVerdict(backup: HostedBackup): Notice & { icon: string } {
   const { state, restore, halfRestored } = backup;
   const { tone, icon, word, reason } = hostedStateDisplay(backup);
-  const warning = { tone: 'warning', icon: 'warning' } as const;
   if (state === 'unknown')
     return { tone, icon, title: 'State not known', text: `The platform reports “${word}”.` };
   if (state !== 'ready') return { tone, icon, title: capitalised(word), text: reason };
-  if (isRefused(backup)) return { ...warning, title: 'Not restorable', text: String(restore) };
+  if (isRefused(backup))
+    return { tone: 'bad', icon: 'error', title: 'Not restorable', text: String(restore) };
   const next = 'Restore another backup, unless you need exactly this data.';
   if (halfRestored)
-    return { ...warning, title: 'Half-restored data', text: halfRestoredText(halfRestored), next };
+    return {
+      tone: 'warning',
+      icon: 'warning',
+      title: 'Half-restored data',
+      text: halfRestoredText(halfRestored),
+      next,
+    };
   const text =
     originOf(backup) === 'safety'
       ? 'It has the state from before a restore. Restore it only to go back.'

@@ -53,7 +53,10 @@ function countsByKindText(
   );
 }
 
-/** The page of a cluster, and `status`: the verdict, each reason with its step, and all that the cluster has. */
+const ABOUT_AMOUNTS =
+  'The amounts are those in the backup, before compression. Links count as files.';
+
+/** The page of a cluster: the verdict, each reason with its step, and all that the cluster has. */
 export function protectionSheet(
   cluster: string,
   verdict: Verdict,
@@ -64,7 +67,7 @@ export function protectionSheet(
   const tone = verdictTone(verdict);
   return {
     title: cluster,
-    verdict: { tone, title: verdictHeadline(verdictReport(verdict, now)) },
+    verdict: { tone, title: verdictHeadline(verdictReport(verdict, now), 'age') },
     notices: [
       ...reasonsByCause(verdict).map((one): Notice => ({
         tone,
@@ -77,7 +80,12 @@ export function protectionSheet(
         title: `${text}.`,
       })),
     ],
-    tables: [protection.length > 0 && protectionTable(protection, system)],
+    tables: [
+      protection.length > 0 && {
+        ...protectionTable(protection, system),
+        ...(protection.some(({ amount }) => amount?.bytes) && { about: ABOUT_AMOUNTS }),
+      },
+    ],
   };
 }
 

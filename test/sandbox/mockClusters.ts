@@ -1,6 +1,6 @@
 import { startDcosMock } from '../mocks/dcos/server';
 import { makeBackup, platformTimestamp } from '../mocks/upsun/factories';
-import type { ProjectState } from '../mocks/upsun/model';
+import type { App, ProjectState } from '../mocks/upsun/model';
 import { SHOP } from '../mocks/upsun/sample';
 import { startUpsunMock } from '../mocks/upsun/server';
 import type { SampleCluster } from './sampleCluster';
@@ -45,6 +45,7 @@ export async function startUpsunMockCluster(step = STEP_MS): Promise<MockCluster
   upsun.project(SHOP).settings.data_retention = {
     production: { max_backups: 20, default_config: { manual_count: 2, schedule } },
   };
+  deployShop(upsun.project(SHOP));
   return {
     name: 'upsun-mock',
     entry: {
@@ -64,6 +65,19 @@ export async function startUpsunMockCluster(step = STEP_MS): Promise<MockCluster
     violations: upsun.violations,
     stop: () => upsun.stop(),
   };
+}
+
+/** On the platform, each active environment has a deployment. */
+function deployShop({ environments, deployments }: ProjectState): void {
+  const app: App = {
+    name: 'app',
+    type: 'php:8.4',
+    mounts: { uploads: { source: 'storage', source_path: 'uploads' } },
+    relationships: { database: { service: 'db', endpoint: 'postgresql' } },
+  };
+  const services = { db: { type: 'postgresql:17', configuration: {} } };
+  for (const { id } of environments)
+    deployments.set(id, { webapps: { app }, workers: {}, services });
 }
 
 /** Adds the daily and weekly backups of `main` that come before those of the mock's own sample. */

@@ -1,3 +1,5 @@
+import type { Fact } from './sheet';
+
 /** The facts of a backup that rows, tooltips and pages arrange. All take the names from here, so they can be reworded. */
 export const FACT = {
   label: 'Label',
@@ -10,7 +12,7 @@ export const FACT = {
   source: 'Source',
   size: 'Size',
   added: 'Added',
-  unpacked: 'Unpacked',
+  unpacked: 'Size of contents',
   raftIndex: 'Raft index',
   raftTerm: 'Raft term',
   formatVersion: 'Format version',
@@ -25,6 +27,12 @@ export const FACT = {
   encryption: 'Encryption',
   note: 'Note',
 };
+
+/** It can be below the size of the file, because packing and encrypting add to small contents. */
+export function unpackedFact(bytes: number | undefined, remark?: string): Fact {
+  const detail = `before packing, compression and encryption${remark ? `; ${remark}` : ''}`;
+  return [FACT.unpacked, bytes, { as: 'bytes', detail }];
+}
 
 /** Where in its cluster's history a snapshot was made. */
 export interface Position {

@@ -1,7 +1,7 @@
 import type { Description, ReadBackup, RecordStat, SnapshotReport } from '../../core/ports';
 import type { Notice, Sheet, Table } from '../../core/model/sheet';
 import { notUnderstoodNotice } from '../../core/contents/errors';
-import { FACT } from '../../core/model/backupFacts';
+import { unpackedFact } from '../../core/model/backupFacts';
 import { SOME_OBJECTS_VERSION } from '../../core/model/safetyVersions';
 import { describeSavedObjects } from './savedObjectsSheet';
 import { figure, listNotice, sizeTable } from '../shared/sheetParts';
@@ -76,7 +76,7 @@ function sheetOf(read: ReadBackup, keys?: KeyRows): Sheet {
     facts: [
       ...identityFacts(report),
       ['Datacenter', typeof datacenter === 'string' && datacenter],
-      [FACT.unpacked, identity.size, { as: 'bytes', detail: '"Size" in consul snapshot inspect' }],
+      unpackedFact(identity.size, '"Size" in consul snapshot inspect'),
     ],
     tables: [
       ...(read.forPage && report.notUnderstood === undefined ? sizeTables(report, keys?.rows) : []),

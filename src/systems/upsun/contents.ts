@@ -1,8 +1,10 @@
 import { posix } from 'node:path';
+import { NOT_IN_VERDICT } from '../../core/verdict/otherGroups';
 import { pathName } from '../../core/contents/pathName';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ContentsGroup, ContentsItem } from '../../core/model/model';
 import type { RunContext } from '../../core/ports';
+import { ageText } from '../../text/figures';
 import { isKept } from './hosted/backupState';
 import type { UpsunConnections } from './api/connections';
 import { defaultEnvironment, describeEnvironment, isActive } from './environments/environments';
@@ -22,6 +24,7 @@ export async function readUpsunContents(
   );
   const marks = await BackupMarks.read(upsun, context.signal);
   const now = context.clock.now();
+  const main = defaultEnvironment(environments);
   return [
     {
       id: 'environments',
@@ -29,14 +32,15 @@ export async function readUpsunContents(
       items: environments.map((environment) => {
         const { id } = environment;
         const [newest] = marks.good(backups.get(id) ?? [], id);
-        return environmentItem(environment, backups.get(id), newest, failures.get(id), now);
+        const found = { backups: backups.get(id), newest, failure: failures.get(id) };
+        return environmentItem(environment, found, environment === main, now);
       }),
       ...(warnings.length > 0 && { warning: warnings.join(' ') }),
     },
     {
       id: 'data',
       title: 'Services and Mounts',
-      ...(await readData(upsun, defaultEnvironment(environments), context)),
+      ...(await readData(upsun, main, context)),
     },
   ];
 }
@@ -75,11 +79,16 @@ async function readData(
   }
 }
 
+interface FoundBackups {
+  backups: readonly UpsunBackup[] | undefined;
+  newest: UpsunBackup | undefined;
+  failure: Error | undefined;
+}
+
 function environmentItem(
   environment: Environment,
-  backups: readonly UpsunBackup[] | undefined,
-  newest: UpsunBackup | undefined,
-  failure: Error | undefined,
+  { backups, newest, failure }: FoundBackups,
+  isMain: boolean,
   now: Date,
 ): ContentsItem {
   const { id, title, name, type, status, parent } = environment;
@@ -104,8 +113,9 @@ function environmentItem(
     description: [
       describeEnvironment({ ...environment, title: undefined, name: undefined }),
       failure === undefined ? newestBackupAgeText(newest, now) : 'backups not known',
+      ...(isMain || newest ? [] : [NOT_IN_VERDICT]),
     ].join(' · '),
-    state: environmentItemStateOf(environment, newest, failure),
+    state: environmentItemStateOf(environment, newest, failure, isMain),
     facts: facts.flatMap(([fact, value]) => (value === undefined ? [] : [[fact, value]])),
   };
 }
@@ -114,19 +124,17 @@ function environmentItemStateOf(
   environment: Environment,
   newest: UpsunBackup | undefined,
   failure: Error | undefined,
+  isMain: boolean,
 ): ContentsItem['state'] {
   if (failure !== undefined) return 'unknown';
   if (!isActive(environment)) return 'idle';
-  return newest === undefined ? 'warning' : 'good';
+  if (newest !== undefined) return 'good';
+  return isMain ? 'warning' : 'idle';
 }
 
 function newestBackupAgeText(newest: UpsunBackup | undefined, now: Date): string {
   if (newest === undefined) return 'no restorable backup';
   const made = Date.parse(newest.created_at ?? '');
   if (Number.isNaN(made)) return 'newest backup of unknown age';
-  const minutes = Math.max(0, Math.floor((now.getTime() - made) / 60_000));
-  if (minutes < 60) return `newest backup ${minutes} min old`;
-  const hours = Math.floor(minutes / 60);
-  if (hours < 48) return `newest backup ${hours} h old`;
-  return `newest backup ${Math.floor(hours / 24)} days old`;
+  return `newest backup ${ageText(made, now)}`;
 }

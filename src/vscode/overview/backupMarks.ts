@@ -6,6 +6,7 @@ import type { Differences } from '../../core/model/model';
 import { parseScheduledLabel } from '../../core/backups/hostedPolicy';
 import { applicableEntries } from '../../core/model/sheet';
 import { changesText } from '../../sheets/backup';
+import { hostedVerdict } from '../../sheets/hosted';
 import { bytesText } from '../../text/figures';
 import { sizeOf } from '../../core/backups/sizes';
 import { incrementalSizeText } from '../../sheets/rows/sizeFacts';
@@ -58,13 +59,17 @@ export function backupMarks(
   return marks.reverse();
 }
 
-/** Only a backup that the cluster could be restored from is green. */
+/** Only a backup that the cluster could be restored from is green. A problem has the colour of the backup's row. */
 function stateOf(backup: Backup, requirement: Requirement): [MarkStyle, string] {
-  const { failed, missing, check, copyOnly, hosted } = backup;
-  if (failed) return ['bad', 'failed'];
+  const { missing, check, copyOnly, hosted } = backup;
+  if (!isStored(backup)) {
+    const { tone, title } = hostedVerdict(backup.onPlatform);
+    if (tone === 'bad' || tone === 'warning') return [tone, title.toLowerCase()];
+    if (backup.onPlatform.state === 'deleting') return ['minor', title.toLowerCase()];
+  }
   if (missing || check === 'damaged') {
-    const loss = missing ? 'file missing' : hosted ? 'can’t be restored' : 'damaged';
-    return hasIntactFile(backup) ? ['warning', `${loss}, but its copy is intact`] : ['bad', loss];
+    const loss = missing ? 'file missing' : 'damaged';
+    return ['bad', hasIntactFile(backup) ? `${loss}, but its copy is intact` : loss];
   }
   if (backup.safety) return ['minor', 'safety backup, made automatically for a restore'];
   if (backup.isExport) return ['minor', 'export'];

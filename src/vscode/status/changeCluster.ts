@@ -10,7 +10,7 @@ import { addedEntry, editorCaller } from '../clusters/editorCaller';
 const COMMANDS: Record<SettingName, [title: string, applies?: (entry: ClusterEntry) => boolean]> = {
   connection: ['Change Address or Login'],
   name: ['Rename Cluster'],
-  backupFolder: ['Move Backups', CAN.backupFolder],
+  backupFolder: ['Change Backup Folder', CAN.backupFolder],
   location: ['Remove Location', hasCopies],
   recipient: ['Remove Recipient', CAN.recipient],
 };

@@ -139,8 +139,12 @@ export class ClusterPanel {
     const entry = store.entries.find(({ key }) => key === this.entry.key);
     if (entry === undefined) return removedClusterPage(this.entry);
     this.entry = entry;
-    const isAutomated = hosted.of(entry).mainGroup?.schedule !== undefined;
-    return clusterPage({ entry, state: policyStatus.of(entry), isAutomated }, new Date());
+    const { id: mainGroup, schedule } = hosted.of(entry).mainGroup ?? {};
+    const isAutomated = schedule !== undefined;
+    return clusterPage(
+      { entry, state: policyStatus.of(entry), isAutomated, mainGroup },
+      new Date(),
+    );
   }
 
   /** @param button undefined if the page was out of date */

@@ -8,6 +8,7 @@ import { isRunByAgent } from '../../core/schedule/scheduleRunner';
 import { hasScheduledWork } from '../../core/schedule/scheduledWork';
 import { largeDataNote } from '../../core/verdict/largeDataNote';
 import { sameDiskNote } from '../../core/verdict/notes';
+import { otherGroupsText } from '../../core/verdict/otherGroups';
 import { commands } from '../../ids';
 import { type ClusterEntry, withServer } from '../../runtime/cluster/clusterEntry';
 import { policyLimits } from '../../sheets/backupRetention';
@@ -29,6 +30,8 @@ export interface ShownCluster {
   state: Pick<ClusterState, 'verdict' | 'lines' | 'next' | 'needsEditor'>;
   /** The platform has a schedule of its own. */
   isAutomated?: boolean;
+  /** The environment that the verdict is about. */
+  mainGroup?: string | undefined;
 }
 
 export function settingRows(cluster: ShownCluster, now: Date): SettingRow[] {
@@ -47,7 +50,7 @@ export function settingRows(cluster: ShownCluster, now: Date): SettingRow[] {
   ]);
 }
 
-function protectedRow({ entry, state: { verdict } }: ShownCluster): SettingRow {
+function protectedRow({ entry, state: { verdict }, mainGroup }: ShownCluster): SettingRow {
   const summary = protectionSummary(verdict?.protection ?? [], entry.definition);
   // A platform's backup may have only a part, such as the state of Marathon.
   const covered = entry.dependsOnPlatform
@@ -56,10 +59,11 @@ function protectedRow({ entry, state: { verdict } }: ShownCluster): SettingRow {
   const backup = entry.backups.find(({ id }) => id === verdict?.backup?.id);
   const largeData = largeDataNote(entry.config, entry.definition, backup);
   const whole = verdict?.backup ? (covered ?? 'All objects') : 'Nothing yet';
+  const noun = entry.definition.capabilities.hosted?.group;
   return {
     name: 'Protected',
     value: verdict?.state === 'unknown' ? 'Not known' : summary || whole,
-    details: [largeData?.text],
+    details: [largeData?.text, noun && mainGroup && otherGroupsText(noun, mainGroup)],
     tone: largeData && 'info',
     buttons: [
       largeData && ['Make Incremental Backups…', commands.allowIncremental],
@@ -198,11 +202,13 @@ function alertsRow(entry: ClusterEntry): SettingRow {
   };
 }
 
-function backupFolderRow({ config, server }: ClusterEntry): SettingRow {
+function backupFolderRow({ config, definition, server }: ClusterEntry): SettingRow {
+  const hasOnlyExports = encryptsOnlyExports(definition.capabilities);
   return {
     name: 'Backup folder',
     value: withServer(config.backupFolder, { server }),
-    buttons: [['Move Backups…', commands.moveBackups]],
+    details: [hasOnlyExports && 'Exports are stored here. The backups stay on the platform.'],
+    buttons: [[hasOnlyExports ? 'Move Exports…' : 'Move Backups…', commands.moveBackups]],
   };
 }
 

@@ -1,4 +1,5 @@
 import type { Backup } from '../../core/backups/backup';
+import { NOT_IN_VERDICT, otherGroupsText } from '../../core/verdict/otherGroups';
 import { applicableEntries } from '../../core/model/sheet';
 import { isBackupCountUnknown, restoresFromBackupFolder } from '../../sheets/backupFolder';
 import { ageText, counted } from '../../text/figures';
@@ -137,6 +138,8 @@ function groupNode(
   listing: HostedListingState,
 ): SheetNode {
   const id = `backups:${entry.key}:${group}`;
+  const main = listing.mainGroup?.id ?? group;
+  const noun = entry.definition.capabilities.hosted?.group ?? '';
   const newestText = (now: Date) => {
     if (platformErrorOf(entry, listing)) return 'as last seen';
     const newest = newestOfGroup(entry, backups, now);
@@ -149,15 +152,16 @@ function groupNode(
     entry,
     group,
     menu: contextValue('backups', { restores: backups.length > 0 }),
-    expanded: group === (listing.mainGroup?.id ?? group),
+    expanded: group === main,
     sheet: (now) => ({
       title: group,
       subtitle: listing.groups?.find((listed) => listed.id === group)?.description,
       icon: 'layers',
-      screenReaderTitle: `${entry.definition.capabilities.hosted?.group ?? ''} ${group}`,
+      screenReaderTitle: `${noun} ${group}`,
+      notices: [group !== main && { tone: 'info', title: otherGroupsText(noun, main) }],
       words:
         backups.length === 0
-          ? ['no backup']
+          ? ['no backup', group !== main && NOT_IN_VERDICT]
           : [String(backups.length), ...problemCounts(backups), newestText(now)],
     }),
     children: backups.length > 0 && (() => newestAndOlder(id, entry, backups)),

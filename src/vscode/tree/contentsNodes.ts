@@ -60,9 +60,9 @@ export function groupNode(
         screenReaderTitle: `${title} of ${entry.config.name}`,
         screenReaderHint: warning,
         words: items && [
-          String(items.length),
+          (items.length > 0 || !warning) && String(items.length),
           failing > 0 && `${failing} failing`,
-          warning && 'some could not be listed',
+          warning && `${items.length > 0 ? 'some ' : ''}could not be listed`,
           error && 'not up to date',
         ],
       };

@@ -43,10 +43,13 @@ describe('Upsun: the adapter for a project', function () {
     const item = (name: string) => group.items.find((one) => one.name === name);
     assert.equal(group.items.length, site.mockServer.project().environments.length);
     assert.equal(item('main')?.state, 'good');
-    assert.match(item('main')?.description ?? '', /production, active · newest backup 2 h old/);
-    assert.match(item('staging')?.description ?? '', /3 days old/);
-    assert.equal(item('qa')?.state, 'warning');
-    assert.match(item('qa')?.description ?? '', /no restorable backup/);
+    assert.match(item('main')?.description ?? '', /production, active · newest backup 2 hours ago/);
+    assert.match(item('staging')?.description ?? '', /3 days ago$/);
+    assert.equal(item('qa')?.state, 'idle');
+    assert.match(
+      item('qa')?.description ?? '',
+      /no restorable backup · does not count for the verdict/,
+    );
     assert.equal(item('feature/old-idea')?.state, 'idle');
     assert.ok(item('feature/old-idea')?.facts.some(([, value]) => /First activate it/.test(value)));
     site.mockServer.faults.answers(
@@ -56,6 +59,15 @@ describe('Upsun: the adapter for a project', function () {
     const [partly] = await site.operations.contents({ cluster }, site.context());
     assert.match(partly?.warning ?? '', /qa/);
     assert.equal(partly?.items.find(({ name }) => name === 'qa')?.state, 'unknown');
+  });
+
+  it('warns of the environment that the verdict is about if it has no backup', async () => {
+    const cluster = await site.cluster({ environments: ['qa'] });
+    const [group] = await site.operations.contents({ cluster }, site.context());
+    assert.deepEqual(
+      group?.items.map(({ state, description }) => [state, description]),
+      [['warning', 'staging, active · no restorable backup']],
+    );
   });
 
   it('offers organisations, and the projects of one', async () => {

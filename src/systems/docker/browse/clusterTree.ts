@@ -314,7 +314,7 @@ function volumeItem(
     state: 'good',
     facts: factRows({
       [isStandalone ? 'Machine' : 'Node']: node,
-      Size: size === undefined ? undefined : bytesText(size.bytes),
+      'Size now': size === undefined ? undefined : bytesText(size.bytes),
       Driver: volume.Driver,
       [isStandalone ? 'Project' : 'Stack']: stack,
       'Used by': users.length > 0 ? users.join(', ') : undefined,

@@ -1,7 +1,7 @@
 import { notUnderstoodNotice } from '../../../core/contents/errors';
 import type { Description, ReadBackup, SnapshotReport } from '../../../core/ports';
 import { needTitle } from '../../../core/model/restoreNeeds';
-import { FACT } from '../../../core/model/backupFacts';
+import { unpackedFact } from '../../../core/model/backupFacts';
 import { truncatedListText } from '../../../text/figures';
 import {
   identityFacts,
@@ -45,7 +45,7 @@ export function describeSnapshot(read: ReadBackup): Description {
       facts: [
         ...identityFacts(report),
         ['Cluster ID', facts.clusterId, { as: 'code' }],
-        [FACT.unpacked, identity.size, { as: 'bytes' }],
+        unpackedFact(identity.size),
       ],
       tables: [
         ...(notUnderstood === undefined ? [recordTypesTable(report)] : []),

@@ -1,7 +1,7 @@
 import { notUnderstoodNotice } from '../../../core/contents/errors';
 import type { Description, ReadBackup } from '../../../core/ports';
 import type { Table } from '../../../core/model/sheet';
-import { FACT } from '../../../core/model/backupFacts';
+import { unpackedFact } from '../../../core/model/backupFacts';
 import { countText } from '../../../text/figures';
 import {
   identityFacts,
@@ -54,7 +54,7 @@ export function describeSnapshot({ list }: VaultChecker, read: ReadBackup): Desc
         ['Cluster name', facts.clusterName],
         ['Cluster ID', facts.clusterId ?? manifest?.source?.['clusterId'], { as: 'code' }],
         ...identityFacts(report),
-        [FACT.unpacked, report.identity.size, { as: 'bytes' }],
+        unpackedFact(report.identity.size),
       ],
       tables: [
         report.notUnderstood === undefined && recordTypesTable(report),

@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
 import type { ClusterEntry } from '../../../../src/runtime/cluster/clusterEntry';
-import { backupOfFile, type StoredBackup } from '../../../../src/core/backups/backup';
+import { type Backup, backupOfFile, type StoredBackup } from '../../../../src/core/backups/backup';
 import { verdictOf } from '../../../../src/core/verdict/verdict';
-import type { Manifest } from '../../../../src/core/model/model';
+import type { HostedBackup, Manifest } from '../../../../src/core/model/model';
 import { commands } from '../../../../src/ids';
 import { clusterState, type Findings, silentState } from '../../../../src/sheets/clusterState';
+import { backupTreeRow } from '../../../../src/sheets/rows/backupRow';
 import { systemById } from '../../../../src/systems/registry';
 import { backupMarks } from '../../../../src/vscode/overview/backupMarks';
 import { clusterSummary } from '../../../../src/vscode/overview/clusterSummary';
 import { rehearsalRow, unencryptedText } from '../../../../src/vscode/status/backupFacts';
 import { asMissing } from '../../../../src/vscode/store/missingClusters';
 import { sampleEntry } from '../../../support/editor/entries';
+import { platformBackup } from '../../../support/editor/platformBackup';
 
 const now = new Date(2026, 4, 3, 12);
 const made = new Date(2026, 4, 3, 10).toISOString();
@@ -75,7 +77,7 @@ describe('the marks of the overview', () => {
       [{ check: 'none' }, 'open', 'backup not verified yet'],
       [{ check: 'damaged' }, 'bad', 'damaged'],
       [{ missing: true }, 'bad', 'file missing'],
-      [{ check: 'damaged', intactCopy: '/copies' }, 'warning', 'damaged, but its copy is intact'],
+      [{ check: 'damaged', intactCopy: '/copies' }, 'bad', 'damaged, but its copy is intact'],
       [{ incomplete: ['volume/a'] }, 'warning', 'incomplete'],
       [{ undecidedFolders: [{ path: '/mnt', nodes: ['a'] }] }, 'warning', 'lacks folders'],
       [{ rehearsed: { at: 0, isGood: false } }, 'warning', 'rehearsal failed'],
@@ -86,6 +88,29 @@ describe('the marks of the overview', () => {
     for (const [facts, style, state] of cases) {
       const mark = markOf(facts);
       assert.deepEqual([mark?.style, mark?.text], [style, state]);
+    }
+  });
+
+  it('have the colour that a backup with a problem has in the tree', () => {
+    const ready: HostedBackup = {
+      id: '7',
+      name: '7',
+      state: 'ready',
+      stateText: '',
+      created: made,
+      facts: [],
+    };
+    const damaged = { verification: { at: made, by: '', result: 'damaged' } } as const;
+    const cases: [Backup, string][] = [
+      [platformBackup({ ...ready, restore: 'The platform refuses.' }), 'bad'],
+      [platformBackup({ ...ready, state: 'failed' }), 'bad'],
+      [platformBackup({ ...ready, state: 'unknown' }), 'warning'],
+      [platformBackup({ ...ready, halfRestored: ['mount/app'] }), 'warning'],
+      [backup({ intactCopy: '/copies' }, { ...damaged, system: { kind: 'consul' } }), 'bad'],
+    ];
+    for (const [one, colour] of cases) {
+      const [mark] = backupMarks([one], {}, () => undefined);
+      assert.deepEqual([mark?.style, backupTreeRow(one, now, {}).tone], [colour, colour]);
     }
   });
 

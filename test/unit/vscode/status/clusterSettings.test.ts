@@ -100,6 +100,26 @@ describe('The page of a cluster', () => {
     assert.equal(detailsOf('consul'), '');
   });
 
+  it('does not offer to move backups that stay on their platform', () => {
+    const buttonOf = (system: string) =>
+      applicableEntries(rowsOf(sampleEntry(system)).get('Backup folder')?.buttons)[0]?.[0];
+    assert.deepEqual(['upsun', 'dcos', 'ucp', 'consul'].map(buttonOf), [
+      'Move Exports…',
+      'Move Exports…',
+      'Move Backups…',
+      'Move Backups…',
+    ]);
+  });
+
+  it('names the environment that the verdict is about, and its backup by age', () => {
+    const entry = { ...sampleEntry('upsun'), dependsOnPlatform: true };
+    const cluster = { entry, state: clusterState(entry, { verdict }), mainGroup: 'main' };
+    const [row] = settingRows(cluster, now);
+    assert.match(applicableEntries(row?.details).join(), /verdict .* only about main\./);
+    const headline = clusterPage(cluster, now).sheet.verdict?.title;
+    assert.equal(headline, 'Restorable from the backup made just now.');
+  });
+
   it('has all problems, while the tree has only their cause', () => {
     const error = { code: 'http.refused', category: 'failed', message: 'No.', next: '' } as const;
     const entry: ClusterEntry = {
