@@ -245,7 +245,9 @@ export function backupFacts(backup: BackupFile, context: BackupContext): List<Fa
     [FACT.raftIndex, raftIndexOf(snapshot)],
     [FACT.raftTerm, snapshot.term],
     // Only Raft gives a snapshot its own ID. Other formats record the swarm, engine or cluster.
-    [snapshot.term === undefined ? FACT.source : FACT.snapshot, snapshot.id, { as: 'code' }],
+    snapshot.term === undefined
+      ? [FACT.source, snapshot.id, { as: 'code', detail: 'the ID that the cluster reported' }]
+      : [FACT.snapshot, snapshot.id, { as: 'code' }],
     unpackedFact(manifest.incremental ? undefined : snapshot.size),
     modeFact(manifest.mode, context),
     encryptionFact(manifest.encryption),

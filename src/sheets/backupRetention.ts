@@ -107,8 +107,9 @@ function conditionText(
     backup.pinned &&
     (backup.expires ?? backup.pushedOutAfter ?? backup.isLimitUnknown) !== undefined
   )
-    return 'Cluster Backup never deletes or replaces a pinned backup, but the platform and other programs can.';
-  if (decision?.staysBecause) return `The policy may keep it longer: ${decision.staysBecause}.`;
+    return 'The pin only stops Cluster Backup from deleting or replacing this backup. The platform ignores the pin, and can still delete it.';
+  if (decision?.staysBecause)
+    return `For now, the policy does not delete it: ${decision.staysBecause}.`;
   if (decision?.endsAt === undefined || decision.endsAt > (backup.expires ?? Infinity))
     return undefined;
   return newestRestorable(cluster.backups, cluster, now)?.id === backup.id
@@ -147,10 +148,11 @@ function settingsText(
   { hosted, foreign, pushedOutAfter, isLimitUnknown }: PolicyBackup,
   policy: Cluster['policy'] = {},
 ): string {
-  if (foreign) return 'Applies only to backups that Cluster Backup made';
+  if (foreign) return 'Does not apply, because Cluster Backup did not make this backup';
   const limits = applicableEntries([
     ...policyLimits(policy, hosted),
-    (pushedOutAfter ?? isLimitUnknown) !== undefined && 'The platform limits the number of backups',
+    (pushedOutAfter ?? isLimitUnknown) !== undefined &&
+      'The platform keeps a limited number of backups, so new ones replace old ones',
   ]);
   return limits.join(' · ') || 'No limit is set';
 }

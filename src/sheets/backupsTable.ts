@@ -59,7 +59,7 @@ export function backupsTable(
   const columns = applicableEntries<Column>([
     { title: 'ID' },
     { title: 'Cluster' },
-    showsMachine && { title: FACT.machine },
+    showsMachine && { title: 'Machine' },
     { title: 'Created', dropOrder: 3 },
     { title: 'Age' },
     { title: 'Size', figures: 'bytes' },

@@ -31,7 +31,8 @@ export function protectionSummary(protection: readonly Protection[], system?: Sy
   // These are parts of one snapshot, so they are no figure.
   const places = protection
     .filter(({ id, state }) => state !== 'protected' || (id !== CLUSTER_ID && !isObjectsId(id)))
-    .filter(({ exportFlaw }) => !exportFlaw);
+    // A pattern of the configuration is no data.
+    .filter(({ exportFlaw, cause }) => !exportFlaw && cause !== 'unusedExclusion');
   const states = ['unprotected', 'protected', 'leftOut'] as const;
   return states
     .flatMap((state) => {
@@ -147,11 +148,12 @@ function otherMachineText(
   return other && `${other} ${machine}${next}`;
 }
 
-const NORMAL_TEXTS = new Map<string | undefined, string>([
+const ACKNOWLEDGED_TEXTS = new Map<string | undefined, string>([
   ['emptied', 'may be emptied'],
   ['replaced', 'may be created again'],
   ['dropped', 'may be dropped'],
   ['tablesLost', 'may lose its tables'],
+  ['unusedExclusion', 'this exclusion matches nothing; you accepted that'],
 ]);
 
 /** Disks below /run are backed up, unless they are excluded. */
@@ -166,6 +168,11 @@ function leftOutText(id: string): string {
   return folder === undefined ? 'excluded' : `backups skip the system folder ${folder}`;
 }
 
+function acceptedText({ id, state }: Protection): string {
+  if (state !== 'leftOut') return 'you accepted a warning about it';
+  return `${id.startsWith('secret/') ? leftOutText(id) : 'not in the backup'}; you accepted that`;
+}
+
 function detailsOf(one: Protection, rest: string): string {
   const { id, state, reason, isGone, backupId = '', amount, cause } = one;
   if (state === 'unprotected') return reason?.label ?? 'new: waits for the next scheduled backup';
@@ -173,7 +180,7 @@ function detailsOf(one: Protection, rest: string): string {
   if (cause === 'cleared') return `earlier contents are kept in backup ${backupId}`;
   if (cause === 'unread') return `not read since backup ${backupId}, which is kept for it`;
   if (isGone) return `not in newer backups; backup ${backupId} is kept for it`;
-  if (one.isAcknowledged) return NORMAL_TEXTS.get(cause) ?? 'acknowledged';
+  if (one.isAcknowledged) return ACKNOWLEDGED_TEXTS.get(cause) ?? acceptedText(one);
   if (state === 'leftOut') return leftOutText(id);
   if (id === CLUSTER_ID) return rest;
   if (amount === undefined) return '';

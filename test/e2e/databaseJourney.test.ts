@@ -85,7 +85,7 @@ describe('A person who has lost a table @repeatable', function () {
       .getByText(/started from this backup/)
       .waitFor();
     await workbench.screenshotsInThemes('database-backup');
-    await page().getByRole('button', { name: 'Open Database…' }).click();
+    await page().getByRole('button', { name: 'Query Database in Backup…' }).click();
     await terminal('shop=#').waitFor();
     await workbench.page.keyboard.type('TABLE customers;\n');
     await terminal(/Ada\s*Grace/).waitFor();
@@ -100,7 +100,7 @@ describe('A person who has lost a table @repeatable', function () {
     await workbench.contextMenu(
       VIEW,
       'today',
-      'Open Database…',
+      'Query Database in Backup…',
       workbench.page.getByText('Open shop-db-1').first(),
     );
     await terminal('shop=#').waitFor();
@@ -281,7 +281,7 @@ describe('A person who has lost a table @repeatable', function () {
     const { backupFolder } = at.cli;
     await writeFile(configuration(), JSON.stringify({ backupFolder, clusters }, null, 2));
     await workbench.row(VIEW, { spoken: /^Cluster shop, .*database read live/ });
-    await workbench.runCommand('Cluster Backup: Protect Databases…');
+    await workbench.runCommand('Cluster Backup: Set Up Database Backups…');
     assert.match(await workbench.dialogText(), /Protect the databases of shop\?/);
     await workbench.screenshot('database-turn-on');
     await workbench.answerDialog('Allow Pause');

@@ -34,10 +34,15 @@ describe('A user who removes a cluster @repeatable', function () {
   });
 
   async function remove(): Promise<void> {
-    await workbench.contextMenu('Clusters', /^berlin/, 'Remove Cluster…', workbench.dialog());
+    await workbench.contextMenu(
+      'Clusters',
+      /^berlin/,
+      'Remove Cluster from List (Keep Backups)…',
+      workbench.dialog(),
+    );
     assert.match(await workbench.dialogText(), /Its 1 backup and its settings are kept/);
     await workbench.screenshot('removed-dialog');
-    await workbench.answerDialog('Remove Cluster');
+    await workbench.answerDialog('Remove from List');
     await workbench.notification('Removed berlin');
   }
 

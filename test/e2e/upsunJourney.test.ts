@@ -54,7 +54,7 @@ describe('A person with a project on Upsun @repeatable', function () {
   it('sees the environments and the state of each backup', async () => {
     await workbench.row(VIEW, { spoken: /^Cluster shop, .*healthy/ });
     await workbench.row(VIEW, { spoken: /^Backups of shop, 7, .*not change your Git/ });
-    await workbench.row(VIEW, /^main4 · 2 hours ago$/);
+    await workbench.row(VIEW, /^main4 backups · 2 hours ago$/);
     await workbench.row(VIEW, /^feature\/old-idea1/);
     await workbench.row(VIEW, /default for restores · .*expires in /);
     await workbench.row(VIEW, /^Not restorable: \d+ \w+ /);
@@ -81,7 +81,7 @@ describe('A person with a project on Upsun @repeatable', function () {
     await workbench.row('Activity', /^Back up shop.*\d%/);
     site.upsun.hold(false);
     await workbench.notification('Backed up shop on the platform');
-    await workbench.row(VIEW, /^main4 · just now/);
+    await workbench.row(VIEW, /^main4 backups · just now/);
     assert.ok(!(await workbench.hasRow(VIEW, goingRow)));
     assert.deepEqual(site.sent(/\/main\/backup$/), [{ safe: true }]);
     await workbench.hideNotifications();

@@ -6,7 +6,7 @@ import type { Capabilities, SystemDefinition } from '../ports';
 export const PERMISSIONS = {
   relay: {
     action: 'allowRelay',
-    title: 'Allow the relay',
+    title: 'Let a temporary service read the other nodes',
     question: 'Back up the other nodes through a relay?',
     effect:
       'The relay is a temporary service with root access to each node, only while Cluster Backup works. With a drained manager, it opens one port on each node.',

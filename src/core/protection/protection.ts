@@ -87,7 +87,8 @@ export function protectionOf(
   const { backup, newer } = judged;
   const latest = newer?.incomplete === undefined ? backup : newer;
   const { stored = {}, excluded = [] } = backup.inventory ?? {};
-  const { acknowledged = [] } = newestInventoried(backups)?.inventory ?? {};
+  const newest = newestInventoried(backups)?.inventory;
+  const { acknowledged = [] } = newest ?? {};
   const losses = lostPlaces(backups, cluster, judged);
   const gapsWith = (code: 'gap' | 'stopped') =>
     (latest.gaps ?? [])
@@ -139,12 +140,22 @@ export function protectionOf(
       isGone ? !problems.some((one) => one.id === id) : !listed.has(id),
     ),
     ...losses.filter(({ cause }) => cause === 'cleared'),
-    ...acknowledged.map(({ id, cause }): Protection => {
+    ...currentAcknowledgements(newest, cluster).map(({ id, cause }): Protection => {
       const isKept = id in stored && !problems.some((one) => one.id === id);
       const entry = isKept ? kept(id, stored[id]) : { id, state: 'leftOut' as const };
       return { ...entry, cause, isAcknowledged: true };
     }),
   ];
+}
+
+/** An exclusion that was removed, or matches something by now, would be listed as left out beside what it names. */
+function currentAcknowledgements(
+  { acknowledged = [], lacking = [] }: Partial<Inventory> = {},
+  { selection }: ProtectedCluster,
+) {
+  const isStillUnused = (id: string) =>
+    lacking.some((lack) => lack.id === id) && (!selection || hasPattern(selection.rules, id));
+  return acknowledged.filter(({ id, cause }) => cause !== 'unusedExclusion' || isStillUnused(id));
 }
 
 /** Returns each reason once, the most important first. */

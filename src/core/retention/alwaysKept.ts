@@ -45,7 +45,7 @@ function lastBeforeGaps<T extends PolicyBackup>(
 /** A platform can delete a backup whatever the policy says. */
 function keptText({ expires, pushedOutAfter, isLimitUnknown }: PolicyBackup): string {
   const hasOwnEnd = (expires ?? pushedOutAfter ?? isLimitUnknown) !== undefined;
-  return hasOwnEnd ? "is not pruned, but the platform's limit still applies" : 'is always kept';
+  return hasOwnEnd ? 'is kept only as long as the platform allows' : 'is always kept';
 }
 
 export const LAST_OF_PLACE = 'lastOfPlace';

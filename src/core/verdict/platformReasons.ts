@@ -43,7 +43,7 @@ export function extraExportPlaces(list: List, name: string, now: Date): Protecti
     .map(({ reason, ...place }) => ({
       ...place,
       state: 'protected',
-      ...(place.isAcknowledged && { exportFlaw: 'acknowledged' }),
+      ...(place.isAcknowledged && { exportFlaw: 'you accepted what it lacks' }),
       ...(reason && { exportFlaw: reason.label }),
     }));
 }

@@ -59,6 +59,7 @@ export function createUndoOperations(runtime: Runtime) {
         backups: to
           ? [await open(from, context), await open(to, context)]
           : [await open(from, context)],
+        lendsEncryption: deps !== configured,
         async readCluster(c) {
           const scope = deps.definition.capabilities.undo?.scope;
           const read = await withTempFiles(options, async (openTempFile) => ({

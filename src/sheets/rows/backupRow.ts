@@ -40,6 +40,12 @@ const ROUTINE_FACTS = new Set([
 /** A tooltip has these facts, and those that a row can show. */
 const TOOLTIP_FACTS = new Set([FACT.mode, FACT.kept, FACT.rehearsal, FACT.stored]);
 
+const PADLOCK = {
+  tone: 'info',
+  icon: 'lock',
+  title: 'The padlock means that this backup is encrypted.',
+} as const;
+
 /** Returns the texts that the tree and quick picks share. */
 export function backupRow(backup: Backup, now: Date, given: BackupContext = {}) {
   const context = { ...given, time: (time: string) => backupTimeText(backup, time, now) };
@@ -148,6 +154,7 @@ export function backupTreeRow(
     },
     now,
   );
+  const look = backupIcon(backup, sheet.verdict, { problem, isEncrypted, isNewestRestorable });
   return {
     title: label,
     words: shown,
@@ -157,7 +164,8 @@ export function backupTreeRow(
       isEncrypted !== undefined && (isEncrypted ? 'encrypted' : 'not encrypted'),
       isStored(backup) && isFullyVerified(backup.files[0]) && 'verified',
     ],
-    ...backupIcon(backup, sheet.verdict, { problem, isEncrypted, isNewestRestorable }),
+    ...look,
+    notices: [look.icon === PADLOCK.icon && PADLOCK],
     verdict: sheet.verdict,
     facts: [...facts.flatMap(tooltipFact), ['Copies', isStored(backup) && copiesText(backup)]],
   };
@@ -191,6 +199,6 @@ function backupIcon(
   if (is.problem) return { tone: 'warning', icon: 'history' };
   if (copyOnly) return { tone, icon: 'cloud' };
   if (pinned) return { tone, icon: 'pinned' };
-  if (is.isEncrypted && tone === 'good') return { tone, icon: 'lock' };
+  if (is.isEncrypted && tone === 'good') return { tone, icon: PADLOCK.icon };
   return { tone, icon: is.isNewestRestorable ? 'pass-filled' : icon };
 }

@@ -11,7 +11,7 @@ import { currentEntry } from './chooseFolders';
 import { askPermission } from '../../flows/setup/askPermission';
 import { editorDialog } from '../ui/editorDialog';
 
-/** *Allow Relay…* and the like: asks, and sets the field in the configuration. */
+/** *Include Data of All Nodes…* and the like: asks, and sets the field in the configuration. */
 export async function allow(
   services: Services,
   field: Permission,

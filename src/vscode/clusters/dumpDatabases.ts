@@ -17,7 +17,7 @@ const hasDumps = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.dumps, {
   text: 'None of your clusters runs containers.',
 });
 
-/** *Protect Databases…*: sets `databases`, and `pause` if the user allows it, in the configuration. */
+/** *Set Up Database Backups…*: sets `databases`, and `pause` if the user allows it, in the configuration. */
 export async function dumpDatabases(services: Services, argument?: ClusterArgument): Promise<void> {
   const chosen = await chooseCluster(services, argument, 'Select a cluster', hasDumps);
   const { ui } = services;

@@ -42,7 +42,7 @@ export async function openConfig(
   await showConfigFile(picked);
 }
 
-/** *Remove Cluster…*: removes the entry from the configuration. Backups, settings and secrets are kept. */
+/** *Remove Cluster from List (Keep Backups)…*: removes the entry from the configuration. Backups, settings and secrets are kept. */
 export async function removeCluster(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to remove');
   const { name, file, backupFolder } = entry.config;
@@ -55,7 +55,7 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
     message: `Remove cluster "${name}" from ${entry.server ?? 'the configuration'}?`,
     detail: `Its ${backups}${isMissing ? 'secrets' : 'settings'} are kept.\nTo use them, add it again. The cluster is not changed.`,
     more: `Configuration: ${file}\nBackup folder: ${backupFolder}\nNo new backups are made. Copies and stored secrets are kept too.`,
-    accept: 'Remove Cluster',
+    accept: 'Remove from List',
   });
   if (isMissing) {
     mirror.removeMissing(entry);

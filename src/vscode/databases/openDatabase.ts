@@ -16,7 +16,7 @@ import { ClientTerminal } from './clientTerminal';
 const FIRST_SIZE = { columns: 80, rows: 24 };
 
 /**
- * *Open Database…*: starts a temporary database from a backup, and shows its client in a terminal until that ends.
+ * *Query Database in Backup…*: starts a temporary database from a backup, and shows its client in a terminal until that ends.
  *
  * @param known the secrets with which the backup's page has opened it
  */

@@ -11,7 +11,7 @@ import type { Services } from '../services';
 import type { ClusterArgument } from '../commands/choose';
 import { messageFrom } from '../ui/messages/message';
 
-/** *Save Recovery Sheet…*: saves the sheet for one cluster or for all. */
+/** *Save Recovery Sheet (Emergency Steps)…*: saves the sheet for one cluster or for all. */
 export async function saveRecoverySheet(
   services: Services,
   argument?: ClusterArgument,

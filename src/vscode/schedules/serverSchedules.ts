@@ -33,6 +33,6 @@ export async function startServerSchedules(
     ui.info,
     `${server} now runs the schedules with ${scheduler}, and they have passed their test.`,
     ['Show Overview', commands.showOverview],
-    ['Save Recovery Sheet…', commands.saveRecoverySheet],
+    ['Save Recovery Sheet (Emergency Steps)…', commands.saveRecoverySheet],
   );
 }

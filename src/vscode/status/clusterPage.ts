@@ -17,12 +17,24 @@ import { editorAdvice } from '../ui/messages/errorMessage';
 import { fixesOf, type Fix, silenceFixes } from '../ui/fixes';
 import { CHANGE_CONNECTION, FIX_BUTTONS } from '../ui/messages/fixButtons';
 import { clusterWarnings } from '../../sheets/cluster';
+import { PERMISSIONS } from '../../core/config/permissions';
 import { commands } from '../../ids';
 import { withLocalTimes } from '../../text/localTime';
 import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
 import { isConnectionError } from './connectionError';
 import { settingRows, type ShownCluster } from './clusterSettings';
 import type { SettingButton } from './settingRow';
+
+/** What a button does, where its title has no room for that. */
+const HINTS: Readonly<Record<string, string>> = {
+  [commands.allowRelay]: PERMISSIONS.relay.effect,
+  [commands.dumpDatabases]:
+    'Makes backups use the programs of each database, because files that are copied while it writes may be unusable.',
+  [commands.removeCluster]:
+    'Stops making backups of this cluster. The cluster itself is not changed, and its backups are kept.',
+  [commands.saveRecoverySheet]:
+    'Saves a page to print, with the commands that restore this cluster even without Cluster Backup.',
+};
 
 const ACKNOWLEDGE = 'Acknowledge as Intended…';
 
@@ -72,7 +84,7 @@ export function clusterPage(context: ShownCluster, now: Date) {
     applicableEntries(entry.silence ? [] : all).map(([title, command]): Action => {
       const on = `${title} ${subject}`;
       buttons.set(on, { title, command, argument: { entry } });
-      return { id: 'fix', on, title, label: on };
+      return { id: 'fix', on, title, label: on, hint: HINTS[command] };
     });
   const settings = settingRows(context, now).map(
     ({ name: setting, value, details, tone, buttons: own }): Fact => [
@@ -92,7 +104,7 @@ export function clusterPage(context: ShownCluster, now: Date) {
     actions: commandActions(name, [
       ['Back Up Now', commands.createBackup],
       CAN.restore(entry) && ['Restore…', commands.restoreBackup],
-      ['Save Recovery Sheet…', commands.saveRecoverySheet],
+      ['Save Recovery Sheet (Emergency Steps)…', commands.saveRecoverySheet],
     ]),
   };
   return { sheet, buttons };

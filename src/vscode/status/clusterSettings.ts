@@ -68,8 +68,8 @@ function protectedRow({ entry, state: { verdict }, mainGroup }: ShownCluster): S
     buttons: [
       largeData && ['Make Incremental Backups…', commands.allowIncremental],
       CAN.mounts(entry) && ['Choose Folders…', commands.chooseFolders],
-      CAN.dumps(entry) && ['Protect Databases…', commands.dumpDatabases],
-      CAN.relay(entry) && ['Allow Relay…', commands.allowRelay],
+      CAN.dumps(entry) && ['Set Up Database Backups…', commands.dumpDatabases],
+      CAN.relay(entry) && ['Include Data of All Nodes…', commands.allowRelay],
       CAN.values(entry) && ['Store Values of Secrets…', commands.allowSecretValues],
     ],
   };
@@ -83,7 +83,7 @@ function scheduleRow({ entry, state, isAutomated = false }: ShownCluster, now: D
   const isLacking = schedule === undefined && !isAutomated && !isUnknown;
   const otherwise = isUnknown ? 'not known' : 'none';
   const runsInBackground = isRunByAgent(judged, observed?.runners, now);
-  const start = runsInBackground ? 'Test or Stop the Schedules…' : 'Run in the Background…';
+  const start = runsInBackground ? 'Test or Stop Scheduled Backups…' : 'Run in the Background…';
   return {
     name: 'Schedule',
     value: capitalised(schedule ?? (isAutomated ? 'by the platform' : otherwise)),
@@ -232,7 +232,7 @@ function nameRow({ config }: ClusterEntry): SettingRow {
     value: config.name,
     buttons: [
       ['Rename…', commands.renameCluster],
-      ['Remove Cluster…', commands.removeCluster],
+      ['Remove from List…', commands.removeCluster],
     ],
   };
 }

@@ -162,7 +162,7 @@ function groupNode(
       words:
         backups.length === 0
           ? ['no backup', group !== main && NOT_IN_VERDICT]
-          : [String(backups.length), ...problemCounts(backups), newestText(now)],
+          : [counted(backups.length, 'backup'), ...problemCounts(backups), newestText(now)],
     }),
     children: backups.length > 0 && (() => newestAndOlder(id, entry, backups)),
   };

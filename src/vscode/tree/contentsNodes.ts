@@ -24,7 +24,7 @@ const STATES: Record<ContentsItem['state'], { tone: Tone; icon?: string; word?: 
   warning: { tone: 'warning', icon: 'warning', word: 'needs attention' },
   bad: { tone: 'bad', icon: 'error', word: 'failing' },
   idle: { tone: 'info' },
-  unknown: { tone: 'info', word: 'unknown' },
+  unknown: { tone: 'info', word: 'state not checked' },
 };
 
 const countFailing = (items: readonly ContentsItem[] = []): number =>

@@ -34,7 +34,12 @@ const REPLACE: Action = {
   primary: true,
 };
 
-const OPEN_DATABASE: Action = { id: 'openDatabase', title: 'Open Database…', icon: 'database' };
+const OPEN_DATABASE: Action = {
+  id: 'openDatabase',
+  title: 'Query Database in Backup…',
+  icon: 'database',
+  hint: 'Starts a temporary database from this backup, and opens its client in a terminal. The real database is not changed.',
+};
 
 const FILE_NOTICES: Record<FilePage['file'], Notice | undefined> = {
   same: undefined,

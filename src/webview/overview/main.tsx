@@ -41,7 +41,7 @@ const STYLE_NAMES: Partial<Record<MarkStyle, string>> = {
   good: 'Restorable backup',
   info: 'Only its copy is left',
   open: 'Not verified',
-  minor: 'Safety or partial backup',
+  minor: 'Made before a restore, or only a part of the cluster',
   warning: 'Has a problem',
   bad: 'Damaged, missing or failed',
 };

@@ -547,6 +547,8 @@ describe('Consul: undo', function () {
     await at.configure({ prod });
     const given = ['--yes', '--passphrase-env', 'TOKEN'];
 
+    const dryRun = ['undo', id, 'now', '--dry-run', '--passphrase-env', 'TOKEN'];
+    assert.match(JSON.stringify(await at.json(dryRun)), /"code":"core\.safetyEncrypted"/);
     const undone = (await at.json([
       'undo',
       id,

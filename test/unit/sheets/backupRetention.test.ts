@@ -62,6 +62,23 @@ describe('The retention on the page of a backup', () => {
     assert.match(textsOf({ manualCount: 3 }, manual), /^Until 3 more manual backups are made/);
   });
 
+  it('does not promise to keep a restored backup that the platform can delete', () => {
+    const policy = { keepManual: '1w' } as const;
+    const conditionOf = (facts: Partial<PolicyBackup>) => {
+      const manual = sampleBackup({ created, origin: { kind: 'manual' } });
+      const backup: PolicyBackup = { ...manual, hosted: true, restored: now.getTime(), ...facts };
+      const [decision] = decideRetention(policy, [backup], now).decisions;
+      const cluster = { policy, backups: [backup], key: '' };
+      return factsWithValues(retentionSection(backup, decision, cluster, now).facts)[0]?.[2].detail;
+    };
+    assert.match(conditionOf({}) ?? '', /the last restored backup is always kept\.$/);
+    for (const end of [{ pushedOutAfter: 1 }, { isLimitUnknown: true }, { expires: 2e12 }] as const)
+      assert.equal(
+        conditionOf(end),
+        'For now, the policy does not delete it: the last restored backup is kept only as long as the platform allows.',
+      );
+  });
+
   it('names whatever ends a manual backup first', () => {
     const kept = (policy: ClusterConfig['policy'], facts: Partial<PolicyBackup>) =>
       textsOf(policy, { origin: { kind: 'manual' } }, { hosted: true, ...facts });

@@ -9,6 +9,7 @@ describe('The summary of what is protected', () => {
       ...['folder/a/srv', 'folder/a/srv'].map((id) => ({ id, state: 'unprotected' as const })),
       ...kept.map((id) => ({ id, state: 'protected' as const })),
       { id: 'volume/a/cache', state: 'leftOut' },
+      { id: 'excludeVolumes/typo', state: 'leftOut', cause: 'unusedExclusion' },
     ]);
     assert.equal(
       summary,

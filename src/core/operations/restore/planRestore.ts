@@ -10,7 +10,7 @@ import type {
   RestorePlan,
   RestorePlanItem,
 } from '../../model/plan';
-import { info, unlessAccepted, warning } from '../../model/planLines';
+import { unlessAccepted, warning } from '../../model/planLines';
 import {
   type ClusterDependencies,
   isItemised,
@@ -24,7 +24,11 @@ import { halfRestoredBlocker } from '../replace/dataLines';
 import { isPossible } from '../planGuards';
 import { planOnPlatform } from './hostedRestore';
 import { manifestOf, type StoredSource } from '../storedSource';
-import { safetyEncryptionLines, withSafetyEncryption } from './safetyEncryption';
+import {
+  encryptedLikeSourceLine,
+  safetyEncryptionLines,
+  withSafetyEncryption,
+} from './safetyEncryption';
 import { lossLines } from './lossLines';
 import { joinedNeeds, needLines } from '../../model/restoreNeeds';
 import { liveEntryDifferences } from './entryDifferences';
@@ -117,11 +121,8 @@ async function readAndCompare(
   const needsSaving = options.safetyBackup && systemPlan.needsNoSafetyBackup === undefined;
   const noSafetyBackup =
     systemPlan.noSafetyBackup ?? (needsSaving ? await whyUnwritable(deps) : undefined);
-  if (needsSaving && noSafetyBackup === undefined && safetyDeps !== deps) {
-    const detail =
-      'It opens with the same passphrase or private key as the backup that is restored.';
-    items.push(info('core.safetyEncrypted', 'The safety backup is encrypted too', detail));
-  }
+  if (needsSaving && noSafetyBackup === undefined && safetyDeps !== deps)
+    items.push(encryptedLikeSourceLine());
 
   // 5. A whole snapshot has no list of changes, so compare its objects with those of the cluster.
   const isWhole = systemPlan.changes === undefined;

@@ -1,7 +1,7 @@
 import type { StoredSource } from '../storedSource';
 import type { ClusterDependencies } from '../../ports';
 import { mayBeMistyped } from '../backup/passphraseCheck';
-import { blocker, unlessAccepted, unlistedCode, warning } from '../../model/planLines';
+import { blocker, info, unlessAccepted, unlistedCode, warning } from '../../model/planLines';
 import type { PlanLine } from '../../model/plan';
 import type { Manifest } from '../../model/model';
 
@@ -23,6 +23,13 @@ export async function withSafetyEncryption(
   if (encryption.kind === 'none') return deps;
   const repositories = deps.repositories?.withEncryption(encryption);
   return { ...deps, encryption, decryption, repositories };
+}
+
+/** Says that `withSafetyEncryption` has replaced the cluster's own encryption. */
+export function encryptedLikeSourceLine(): PlanLine {
+  const detail =
+    'It opens with the same passphrase or private key as the backup that you selected.';
+  return info('core.safetyEncrypted', 'The safety backup is encrypted too', detail);
 }
 
 /** @param given the passphrase for the source */

@@ -24,7 +24,7 @@ import { isLaterState } from './order';
 import { choicesByChange, chooser, namedPaths, selectorsOf } from './selection';
 import { type Comparison, decideChanges, LazyWrite } from './threeVersions';
 import { DATA_BACKUP_LABEL, NOW } from './undoResult';
-import { safetyEncryptionLines } from '../restore/safetyEncryption';
+import { encryptedLikeSourceLine, safetyEncryptionLines } from '../restore/safetyEncryption';
 
 /** A backup that was read to its end, and is intact. */
 export interface OpenedBackup {
@@ -38,6 +38,8 @@ export interface OpenedBackup {
 export interface UndoSources {
   /** In either order. With only one, the later side is the cluster as it is now. */
   backups: readonly [OpenedBackup, OpenedBackup?];
+  /** Whether the safety backup gets the encryption of one of them. See `withSafetyEncryption`. */
+  lendsEncryption?: boolean;
   readCluster(context: RunContext): Promise<Contents>;
   /** Opens another backup of the cluster, such as one that the undo has made. */
   openBackup(id: string, context: RunContext): Promise<Contents>;
@@ -127,6 +129,10 @@ export async function planUndo(
         `Undoing this undo does not bring that data back. Restore it from "${safetyBackupName(DATA_BACKUP_LABEL)}".`,
       ),
     ...(safetyBackup ? await safetyEncryptionLines(deps, from.manifest, choices.accept) : []),
+    safetyBackup &&
+      noSafetyBackup === undefined &&
+      sources.lendsEncryption === true &&
+      encryptedLikeSourceLine(),
   );
   const plan = {
     cluster: deps.name,

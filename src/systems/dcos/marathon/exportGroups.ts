@@ -125,6 +125,10 @@ function podItem(pod: MarathonObject): ContentsItem {
   return {
     ...baseItem(MARATHON_KINDS.pod, pod),
     description: counted === undefined ? 'pod' : `pod, ${counted}`,
+    facts: [
+      ['Id', pod.id],
+      ['State', 'Cluster Backup does not check whether pods are running'],
+    ],
   };
 }
 

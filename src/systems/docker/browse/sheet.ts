@@ -182,6 +182,15 @@ const MODE_TEXTS: Readonly<Record<string, string>> = {
   cold: 'Cold: the engine was stopped',
 };
 
+const PART_TEXTS: Readonly<Record<SwarmManifest['parts'][number], string>> = {
+  definitions: 'definitions',
+  secrets: 'values of secrets',
+  volumes: 'files of volumes and folders',
+  dumps: 'database dumps',
+  images: 'container images that no registry is known to have',
+  raft: 'Raft state',
+};
+
 /** @param readLiveCount how many volumes may have been written to while they were read */
 function manifestFacts(manifest: SwarmManifest, readLiveCount: number | undefined): Fact[] {
   const { created, cluster, engine, swarm, mode, parts, only, raft } = manifest;
@@ -196,7 +205,7 @@ function manifestFacts(manifest: SwarmManifest, readLiveCount: number | undefine
       MODE_TEXTS[mode] ?? mode,
       readLiveCount ? { detail: `Not so for ${counted(readLiveCount, 'volume')}` } : {},
     ],
-    ['Parts', parts.map((part) => (part === 'raft' ? 'Raft state' : part)).join(', ')],
+    ['Contains', parts.map((part) => PART_TEXTS[part]).join(', ')],
     ['Only', only?.map(({ kind, name }) => `${kind} ${name}`).join(', ')],
     ['Engine', `${engine.name}, ${engine.version}`, { detail: `API ${engine.apiVersion}` }],
     ['Swarm', swarm?.id, { as: 'code', detail: size }],

@@ -242,7 +242,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       assert.match(String(item(main).description), /^2 · 2 hours ago$/);
       assert.match(
         item(main).accessibilityInformation?.label ?? '',
-        /^Environment main, 2, 2 hours ago/,
+        /^Environment main, 2 backups, 2 hours ago/,
       );
       assert.ok(main);
       const backups = tree.getChildren(main).map((node) => item(node));

@@ -70,7 +70,7 @@ describe('Two machines with the same cluster name and location', function () {
     assert.match(listed, /Not listed: 1 backup of \S+@web1/);
     assert.ok(!listed.includes(newest.web1));
     assert.match(await said(web2, 'list', '--copies', location), /MACHINE.*@web2.*@web1/);
-    assert.match(await said(web2, 'show', newest.web2), /Machine:? \S+@web2/);
+    assert.match(await said(web2, 'show', newest.web2), /Made on:? \S+@web2/);
   });
 
   it("warns before another machine's data replaces live data", async () => {

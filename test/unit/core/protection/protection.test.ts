@@ -3,10 +3,12 @@ import { backupsOf } from '../../../../src/core/backups/backup';
 import type { Amount, SelectionRule } from '../../../../src/core/model/inventory';
 import { planRemoval } from '../../../../src/core/operations/prune/deleteBackup';
 import { nextInventory } from '../../../../src/core/protection/nextInventory';
+import { protectionOf } from '../../../../src/core/protection/protection';
 import { widerFields } from '../../../../src/core/protection/selection';
 import { verdictOf } from '../../../../src/core/verdict/verdict';
 import { verdictReport } from '../../../../src/core/verdict/verdictReport';
 import { listOf } from '../../../support/backupList';
+import { sampleBackup } from '../../../support/editor/entries';
 import { copied, damaged, made, NOW } from '../backups/files';
 import { SimulatedCluster } from './simulatedCluster';
 import { dependsOnCopies } from '../../../../src/core/backups/backupList';
@@ -296,5 +298,25 @@ describe('A selection', () => {
       const wider = widerFields({ stored: {}, selection, lacking }, now);
       assert.deepEqual(wider, isWider ? ['f'] : [], JSON.stringify([selection, now]));
     }
+  });
+});
+
+describe('An acknowledged exclusion that matched nothing', () => {
+  const unused = { id: 'excludeVolumes/reports', cause: 'unusedExclusion' };
+  const rules = [{ field: 'excludeVolumes', patterns: ['reports'] }];
+  const isListed = (lacking: (typeof unused)[], now: SelectionRule[]) => {
+    const inventory = { stored: {}, lacking, acknowledged: [unused] };
+    const backup = sampleBackup({ inventory });
+    const cluster = { name: 'prod', selection: { rules: now } };
+    return protectionOf([backup], cluster, { backup, backUp: [] }).some(
+      ({ id }) => id === unused.id,
+    );
+  };
+
+  it('is listed only while it is configured, and still matches nothing', () => {
+    assert.deepEqual(
+      [isListed([unused], rules), isListed([unused], []), isListed([], rules)],
+      [true, false, false],
+    );
   });
 });

@@ -71,6 +71,6 @@ describe('The rows of the Activity view', () => {
       activityTitle(at(0, 'adopt', { subject: 'copies' })),
       'Replace from copies in prod',
     );
-    assert.equal(activityTitle(at(0, 'adopt', { subject: 'a.snap' })), 'Import into prod');
+    assert.equal(activityTitle(at(0, 'adopt', { subject: 'a.snap' })), 'Import a backup of prod');
   });
 });

@@ -82,7 +82,7 @@ describe('A group of a cluster’s objects', () => {
   it('shows each state as text, not only as a colour', () => {
     assert.deepEqual(itemFacts(web), ['1 of 2 running', 'needs attention']);
     assert.deepEqual(itemFacts(task('a', 'good')), []);
-    assert.deepEqual(itemFacts(task('a', 'unknown')), ['unknown']);
+    assert.deepEqual(itemFacts(task('a', 'unknown')), ['state not checked']);
   });
 
   it('gives each row an ID that includes its parents', () => {

@@ -139,7 +139,7 @@ describe('Backups on a platform', () => {
     const backups = [{ ...ready, group: 'main', restore: true as const }];
     const listing = { asking: false, backups, groups, mainGroup: { id: 'main' } };
     assert.deepEqual(children(listing, sampleEntry('upsun')).map(textsOf), [
-      ['main', '1', '2 hours ago'],
+      ['main', '1 backup', '2 hours ago'],
       ['a', 'no backup', 'does not count for the verdict'],
     ]);
   });

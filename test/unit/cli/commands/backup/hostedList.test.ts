@@ -189,7 +189,7 @@ describe('hosted list and hosted show', () => {
     assert.equal(code, 0);
     for (const line of [
       /^ID +aaaaaa1111$/m,
-      /^Source +main$/m,
+      /^Backup of +main$/m,
       /^Ready$/m,
       /^Origin +manual$/m,
       /^Kept +Until /m,
@@ -243,12 +243,12 @@ describe('hosted restore', () => {
     assert.equal(
       outcome.out,
       `Restore plan: prod
-Backup   nightly, on the platform
-ID       aaaaaa1111
-Source   main
-Origin   manual
-Created  2026-11-20 12:00:00Z (1 day ago)
-Size     1.50 MB (1500000 bytes)
+Backup     nightly, on the platform
+ID         aaaaaa1111
+Backup of  main
+Origin     manual
+Created    2026-11-20 12:00:00Z (1 day ago)
+Size       1.50 MB (1500000 bytes)
 
 Ready to restore, with a warning: It is old
 
