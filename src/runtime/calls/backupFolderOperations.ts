@@ -20,7 +20,6 @@ import { convertVendorFile } from '../reading/vendorFiles';
 import { findBackupFiles } from '../reading/backupFiles';
 import { readFiles } from '../reading/readSource';
 import { selfContainedExport } from '../reading/selfContained';
-import { moveBackups } from '../storage/moveBackups';
 import type { Runtime, ActivityParams } from './runtime';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
@@ -219,9 +218,6 @@ export function createBackupFolderOperations({ record }: Runtime) {
         ({ label: _, ...manifest }) => ({ ...manifest, ...(label !== '' && { label }) }),
       );
     },
-
-    moveBackups: (p: { cluster: string; from: string; to: string }, { log }: RunContext) =>
-      moveBackups(p.from, openBackupFolder(backupFolderOptions(p.to, log)), log, p.cluster),
 
     /** See `acknowledgePlaces`. */
     acknowledgePlaces(

@@ -6,7 +6,7 @@ import type { Log } from '../../core/ports';
 import { FOLDER_MODE } from '../../host/fs/files';
 import { rename } from '../../host/fs/retryingFs';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
-import { moveBackups } from './moveBackups';
+import { mergeBackups } from './mergeBackups';
 import { userFolders } from '../../host/environment/userFolders';
 import { backupFolderOptions } from './backupFolderOptions';
 import type { Environment } from '../../core/util/environment';
@@ -28,7 +28,7 @@ export async function migrateFromSnap(
   const backupFolder = openBackupFolder(backupFolderOptions(to.backupFolder, log, to));
   for (const { folder, isCurrent } of await findSnapFolders(home)) {
     try {
-      await moveBackups(join(folder, 'vault'), backupFolder, log);
+      await mergeBackups(join(folder, 'vault'), backupFolder, log);
       // Other revisions have outdated copies: work that was interrupted then has since been completed.
       if (isCurrent) await moveState(join(folder, 'state'), to.state);
     } catch (error) {

@@ -3,8 +3,7 @@ import { dirname, join, relative } from 'node:path';
 import * as vscode from 'vscode';
 import { backupsInFolder, type ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { isDeletedWithContainer } from '../../host/environment/container';
-import { backupFolderFieldFor } from '../../core/config/backupFolderField';
-import { editConfig } from '../../core/config/edit';
+import { setBackupFolder } from '../../core/config/edit';
 import { homeFolder } from '../../core/util/home';
 import { isInside } from '../../core/util/paths';
 import { changeConfigText, configFileOf } from '../configText';
@@ -45,10 +44,12 @@ export async function ensureBackupFolderSurvivesRebuild(
     placeHolder: 'Select where to store the backups',
   });
   const folder = await picked.folder();
-  if (folder !== backupFolder) await createFolderAndMoveBackups(services, entry, folder);
-  await changeConfigText(services, configFileOf(entry), (text) =>
-    editConfig(text, ['clusters', name, backupFolderFieldFor(text)], portablePath(file, folder)),
-  );
+  const switchOver = () =>
+    changeConfigText(services, configFileOf(entry), (text) =>
+      setBackupFolder(text, name, portablePath(file, folder)),
+    );
+  if (folder === backupFolder) await switchOver();
+  else await createFolderAndMoveBackups(services, entry, folder, switchOver);
   return store.entries.find(({ key }) => key === entry.key) ?? entry;
 }
 
@@ -88,23 +89,20 @@ async function folderPicks(
   ];
 }
 
-/** Creates the backup folder, and moves the cluster's existing backups into it. */
+/** Creates the backup folder, and moves the cluster's existing backups into it. @param switchOver writes the configuration */
 async function createFolderAndMoveBackups(
   { machines }: Pick<Services, 'machines'>,
   entry: ClusterEntry,
   folder: string,
+  switchOver: () => Promise<void>,
 ): Promise<void> {
   const { config } = entry;
   await mkdir(folder, { recursive: true, mode: 0o700 });
   if (folder.endsWith(PROJECT_BACKUP_FOLDER)) await writeFile(join(folder, '.gitignore'), '*\n');
-  if (backupsInFolder(entry).length === 0) return;
+  if (backupsInFolder(entry).length === 0) return switchOver();
 
   await withStatusBarProgress(`Moving backups of ${config.name}`, () =>
-    machines.local.call('moveBackups', {
-      cluster: config.name,
-      from: config.backupFolder,
-      to: folder,
-    }),
+    machines.local.call('moveCluster', { config, to: folder, switchOver }),
   );
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import {
   loadEncryptor,
@@ -72,10 +72,13 @@ export class IncrementalSite {
     return run('bash', ['-ec', script], { cwd: join(engine.dataRoot, 'volumes', name, '_data') });
   }
 
-  withDependencies<T>(work: (deps: ClusterDependencies) => Promise<T>): Promise<T> {
+  withDependencies<T>(
+    work: (deps: ClusterDependencies) => Promise<T>,
+    backupFolder = dirname(this.backups),
+  ): Promise<T> {
     const { state, log } = this.fixture;
     return withClusterDependencies(
-      this.fixture.cluster(this.cluster),
+      { ...this.fixture.cluster(this.cluster), backupFolder },
       { env: {}, state },
       log,
       work,
@@ -85,12 +88,15 @@ export class IncrementalSite {
   async backUp(
     choices: BackupOptions = {},
     given: RestoreTestOptions = {},
+    backupFolder = dirname(this.backups),
   ): Promise<MadeIncremental> {
     const context = this.fixture.context(given);
-    const { backup } = await this.withDependencies((deps) => backUp(deps, choices, context));
+    const { backup } = await this.withDependencies(
+      (deps) => backUp(deps, choices, context),
+      backupFolder,
+    );
     assert.ok(backup?.manifest.incremental);
     const { manifest } = backup;
-    const backupFolder = join(this.fixture.folder, 'vault');
     const ref = { kind: 'backup', backupFolder, id: manifest.id } as const;
     return { ref, manifest, data: backup.manifest.incremental };
   }

@@ -6,7 +6,7 @@ import { copyFile, mkdir, rename, rm, truncate, writeFile } from 'node:fs/promis
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { moveBackups } from '../../../../src/runtime/storage/moveBackups';
+import { moveCluster } from '../../../../src/backupFolder/moveCluster';
 import { readSource } from '../../../../src/runtime/reading/readSource';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import type { RunContext } from '../../../../src/core/ports';
@@ -341,8 +341,12 @@ describe('the upkeep of a repository in the backup folder', function () {
   it('takes the repository along to another backup folder and another name', async () => {
     const backupFolder = join(site.fixture.folder, 'moved');
     const moved = openBackupFolder({ folder: backupFolder, clock: two.context.clock });
-    await moveBackups(two.target.backupFolder, moved, two.context.log);
+    const move = { cluster: 'prod', from: two.folder, to: moved };
+    await moveCluster(move, [], () => Promise.resolve(), two.context);
     assert.ok(!existsSync(stored('')));
+    const next = await site.backUp({ mode: 'live' }, {}, backupFolder);
+    assert.equal(next.data.repositories[0]?.name, two.second.data.repositories[0]?.name);
+    assert.equal((await moved.list('prod')).length, 3);
     await rename(join(backupFolder, 'prod'), join(backupFolder, 'production'));
     const { verification } = await two.verify({
       ...two.second,

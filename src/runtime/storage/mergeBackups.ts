@@ -7,38 +7,26 @@ import { FOLDER_MODE } from '../../host/fs/files';
 import { type LocalBackupFolder, openBackupFolder } from '../../backupFolder/backupFolder';
 import { PARTIAL_SUFFIX } from '../../backupFolder/names';
 import { rename } from '../../host/fs/retryingFs';
-import { exists } from '../../backupFolder/writer';
-import { REPOSITORIES_FOLDER } from '../../core/model/incrementalData';
 
 /**
- * Moves backups with their manifests to another backup folder. Each backup is complete in at least one backup folder at
- * all times, and several processes may do this at once.
+ * Moves backups with their manifests into a backup folder that may have others of their clusters. Each backup is
+ * complete in at least one backup folder at all times, and several processes may do this at once.
  *
- * @param from the old backup folder
- * @param cluster moves only this cluster's backups
- * @throws `vault.locked` if a cluster with incremental backups is in use
+ * @param from the backup folder of a release without incremental backups
  */
-export async function moveBackups(
+export async function mergeBackups(
   from: string,
   backupFolder: LocalBackupFolder,
   log: Log,
-  cluster?: string,
 ): Promise<void> {
   const to = backupFolder.location;
   const old = openBackupFolder({ folder: from, clock: { now: () => new Date() } });
-  const backups = (await old.list(cluster)).filter(({ state }) => state === 'present');
+  const backups = (await old.list()).filter(({ state }) => state === 'present');
   for (const { error } of old.problems()) {
     log.warn(`A backup could not be moved to ${to}. ${error.message} ${error.next}`);
   }
   if (backups.length === 0) return;
-  for (const name of new Set(backups.map(({ manifest }) => manifest.cluster))) {
-    const own = backups.filter(({ manifest }) => manifest.cluster === name);
-    const move = () => moveFiles(own, old, backupFolder);
-    if (await exists(join(old.location, name, REPOSITORIES_FOLDER))) {
-      const { moveWithRepositories } = await import('./moveRepositories');
-      await moveWithRepositories({ from: old, to: backupFolder, cluster: name }, move);
-    } else await move();
-  }
+  await moveFiles(backups, old, backupFolder);
   log.info(`Moved the backups in ${from} to ${to}.`);
 }
 
