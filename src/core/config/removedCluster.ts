@@ -18,7 +18,7 @@ export interface RemovedCluster {
   backupCount: number;
   /** The time of its newest backup, in milliseconds since 1970. */
   newest: number | undefined;
-  /** The `source` of its newest backup. */
+  /** The `source` of its newest backup. If that has no ID, the origin at its last health check before the removal. */
   origin: Readonly<Record<string, string>> | undefined;
   /** Its newest backup is encrypted with a passphrase. */
   hasPassphrase: boolean;

@@ -13,6 +13,8 @@ export function isSameConnection(system: SystemDefinition, first: Fields, second
 
 export function hasSameSelection({ setup }: SystemDefinition, first: Fields, second: Fields) {
   const selectionOf = (fields: Fields) =>
-    setup?.map((question) => question.kind === 'list' && fields[question.field]);
+    setup?.map(
+      (question) => question.kind === 'list' && !question.isFilter && fields[question.field],
+    );
   return isDeepStrictEqual(selectionOf(first), selectionOf(second));
 }

@@ -109,6 +109,8 @@ export type SetupQuestion =
       prompt: string;
       /** Several may be picked: the answer is a list; none at all leaves the field out. */
       many?: boolean;
+      /** The answer only shortens the next list, so it says nothing about what is backed up. */
+      isFilter?: boolean;
     }
   | {
       kind: 'choice';

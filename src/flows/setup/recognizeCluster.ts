@@ -79,7 +79,10 @@ async function chooseRemoved(
   const replacement = {
     icon: 'history',
     label: `It replaces ${name}`,
-    description: `use its name, its settings and its ${counted(backupCount, 'backup')}`,
+    description:
+      backupCount === 0
+        ? 'use its name and its settings'
+        : `use its name, its settings and its ${counted(backupCount, 'backup')}`,
   };
   const separate = {
     icon: 'add',
@@ -119,7 +122,7 @@ export function previousRow(
     value: `${name} has ${backups}`,
     details: [
       isOther
-        ? 'They are of another cluster. Unless this one replaces it, select this row to change the name.'
+        ? `${newest === undefined ? 'That was' : 'They are of'} another cluster. Unless this one replaces it, select this row to change the name.`
         : entry && 'Its previous settings are proposed.',
     ],
     isLacking: isOther,

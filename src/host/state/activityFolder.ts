@@ -15,6 +15,7 @@ import {
   toActivity,
 } from './activityLines';
 import { STALE_MS } from '../locks/heartbeat';
+import { withCurrentNames } from './activityRenames';
 import { startActivityWriter } from './activityWriter';
 
 const KEPT_ACTIVITIES = 500;
@@ -111,7 +112,7 @@ export function openActivityFolder(options: {
           const activity = toActivity(name.slice(0, 26), read.lines, isAlive);
           if (activity) activities.push(activity);
         }
-        return activities;
+        return withCurrentNames(folder, activities);
       }),
     async log(id) {
       if (!/^[0-9A-Z]{26}$/.test(id)) return '';

@@ -8,6 +8,7 @@ import { type LastStatus, readLastStatus, writeLastStatus } from '../../backupFo
 import { withFileTimeout } from '../../host/fs/smallFile';
 import { readRunners } from '../../backupFolder/runners';
 import { type Backup, filesInFolder, isStored, isUsableFile } from '../../core/backups/backup';
+import { withEarlierServers } from '../../core/backups/clusterIdentity';
 import { isReplacedSince } from '../../core/backups/otherCluster';
 import { newestRestorable } from '../../core/backups/restorable';
 import type { ClusterConfig } from '../../core/config/parse';
@@ -181,7 +182,10 @@ export async function recordStatus(
 ): Promise<void> {
   if (origin === undefined && existing === undefined) return;
   const folder = join(backupFolder, name);
-  const write = () => writeLastStatus(folder, { at: asked.toISOString(), origin, existing });
+  const write = async () => {
+    const known = origin && withEarlierServers(origin, (await readLastStatus(folder))?.origin);
+    await writeLastStatus(folder, { at: asked.toISOString(), origin: known, existing });
+  };
   await withFileTimeout(folder, write, RECORD_TIMEOUT_MS).catch((error: unknown) =>
     log.debug(`The status of "${name}" was not recorded: ${messageOf(error)}`),
   );

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { ClusterConfig, ParsedConfig } from '../../core/config/parse';
@@ -9,6 +9,7 @@ import { secretReferenceSchema } from '../../core/config/secrets';
 import { locationsOf } from '../../core/copies/copyAddress';
 import { messageOf } from '../../core/errors';
 import type { Log } from '../../core/ports';
+import { succeeds } from '../../core/util/catchErrors';
 import type { UserFolders } from '../../host/environment/userFolders';
 import { tryReadJsonRecord, writePrivateFile } from '../../host/fs/jsonRecord';
 
@@ -125,10 +126,16 @@ async function move(rename: Rename, around: Surroundings, log: Log): Promise<boo
     return true;
   }
   try {
-    const [{ openBackupFolder }, { backupFolderOptions }, { renameCluster }] = await Promise.all([
+    const [
+      { openBackupFolder },
+      { backupFolderOptions },
+      { renameCluster },
+      { addActivityRename },
+    ] = await Promise.all([
       import('../../backupFolder/backupFolder'),
       import('../storage/backupFolderOptions'),
       import('../../backupFolder/renameCluster'),
+      import('../../host/state/activityRenames'),
     ]);
     const backupFolder = openBackupFolder(backupFolderOptions(folder, log, around.folders));
     const locations = locationsOf(around.clusters.find(({ name }) => name === to) ?? {});
@@ -139,6 +146,10 @@ async function move(rename: Rename, around: Surroundings, log: Log): Promise<boo
       log.warn(
         `${stay}, because ${join(folder, to)} has other backups. Use the old name again, and then choose another one.`,
       );
+    else {
+      const configFolder = dirname(around.file);
+      await succeeds(addActivityRename(around.folders.activities, { ...renamed, configFolder }));
+    }
     return true;
   } catch (error) {
     log.warn(`${stay} yet. ${messageOf(error)} This is tried again.`);

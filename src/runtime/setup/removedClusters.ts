@@ -3,8 +3,10 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { readLastStatus } from '../../backupFolder/lastStatus';
 import { listClusterFolders } from '../../backupFolder/scan';
 import { backupsOf } from '../../core/backups/backup';
+import { hasIdentity } from '../../core/backups/clusterIdentity';
 import { namesCluster } from '../../core/backups/otherCluster';
 import { configErrors } from '../../core/config/configErrors';
 import type { RemovedCluster } from '../../core/config/removedCluster';
@@ -22,6 +24,8 @@ const recordSchema = z.object({
   backupFolder: z.string(),
   connection: fieldsSchema,
   entry: fieldsSchema,
+  /** From its last health check, because backups on a platform have no manifest with IDs. */
+  origin: z.record(z.string(), z.string()).optional(),
 });
 type RemovalRecord = z.infer<typeof recordSchema>;
 
@@ -41,11 +45,15 @@ const pathOf = ({ file, name }: Pick<RemovalRecord, 'file' | 'name'>) =>
   join(recordsFolder(), `${hash('sha256', `${file}\0${name}`).slice(0, 16)}.json`);
 
 /** @throws `config.notWritten` */
-export async function recordRemovedCluster(record: RemovalRecord): Promise<void> {
-  await writePrivateFile(pathOf(record), jsonRecordText(record)).catch((cause: unknown) => {
-    const message = `The settings of "${record.name}" could not be kept in ${recordsFolder()}, so it was not removed.`;
-    throw configErrors.notWritten({ message, cause });
-  });
+export async function recordRemovedCluster(record: Omit<RemovalRecord, 'origin'>): Promise<void> {
+  // Read now, because the test of another cluster under this name would replace it.
+  const { origin } = (await readLastStatus(join(record.backupFolder, record.name))) ?? {};
+  await writePrivateFile(pathOf(record), jsonRecordText({ ...record, origin })).catch(
+    (cause: unknown) => {
+      const message = `The settings of "${record.name}" could not be kept in ${recordsFolder()}, so it was not removed.`;
+      throw configErrors.notWritten({ message, cause });
+    },
+  );
 }
 
 export function forgetRemovedCluster(cluster: Pick<RemovalRecord, 'file' | 'name'>): Promise<void> {
@@ -62,7 +70,7 @@ export async function findRemovedClusters(
   );
   const unrecorded = (await listClusterFolders(backupFolder).catch(() => []))
     .filter((name) => !records.some((record) => record.name === name))
-    .map((name) => ({ name, file: files[0], backupFolder }));
+    .map((name) => ({ name, file: files[0], backupFolder, origin: undefined }));
   const found: RemovedCluster[] = [];
   for (const cluster of [...records, ...unrecorded]) {
     if (takenNames.includes(cluster.name)) continue;
@@ -72,11 +80,12 @@ export async function findRemovedClusters(
     const own = listed.filter(({ manifest }) => manifest.system.kind === system);
     if (own.length === 0 && !('entry' in cluster)) continue;
     const backups = backupsOf(own);
+    const source = own.find(namesCluster)?.manifest.source;
     found.push({
       ...cluster,
       backupCount: backups.length,
       newest: backups[0]?.created,
-      origin: own.find(namesCluster)?.manifest.source,
+      origin: hasIdentity(source) ? source : cluster.origin,
       hasPassphrase: own[0]?.manifest.encryption.kind === 'passphrase',
     });
   }

@@ -35,6 +35,7 @@ export async function readDcosStatus(
     health: reason === undefined ? 'healthy' : 'degraded',
     ...defined({ reason }),
     servers: [],
+    ...(info?.frameworkId && { origin: { clusterId: info.frameworkId } }),
     warnings: [...editionWarnings, ...warnings],
   };
 }

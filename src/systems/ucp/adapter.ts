@@ -54,7 +54,7 @@ async function readUcpStatus(
   context: RunContext,
 ): Promise<ClusterStatus> {
   const found = await readManagers(connections, context);
-  const { reached, nodes, managers, version } = found;
+  const { reached, nodes, managers, version, instance } = found;
   const warnings = [...ucp.warnings(connections.connection), ...managerWarnings(found)];
   const swarm = swarmHealth(reached, nodes);
   const managerProblems = managers
@@ -73,6 +73,7 @@ async function readUcpStatus(
   );
   return {
     ...defined({ version }),
+    ...(instance !== undefined && { origin: { instance } }),
     ...swarm,
     ...(!isHealthy && {
       health: swarm.health === 'noLeader' ? 'noLeader' : 'degraded',

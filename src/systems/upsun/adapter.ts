@@ -81,6 +81,7 @@ async function readUpsunStatus(
     health: reason === undefined ? 'healthy' : 'degraded',
     ...defined({ reason }),
     servers: [],
+    origin: { project: api.projectId },
     warnings: [
       ...missing,
       ...(shown.some(isActive) ? [] : ['No environment is active, so none can be backed up.']),

@@ -61,6 +61,7 @@ const upsunSetup: readonly SetupQuestion[] = [
     field: 'organization',
     title: 'Organisation',
     prompt: 'Select the organisation of the project',
+    isFilter: true,
   },
   { kind: 'list', field: 'project', title: 'Project', prompt: 'Select a project' },
   {

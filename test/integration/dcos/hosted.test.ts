@@ -267,6 +267,7 @@ describe('DC/OS: backups of the backup service', function () {
       leader: '10.0.0.1:8080',
       health: 'healthy',
       servers: [],
+      origin: { clusterId: site.server.settings.frameworkId },
       warnings: [],
     });
     site.server.injectFault({ kind: 'html', status: 503 }, { line: /marathon/ });

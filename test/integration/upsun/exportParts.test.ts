@@ -356,7 +356,9 @@ describe('An Upsun export', () => {
     await other.setVariable({ name: 'url', value: 'own' }, 'project');
     await other.setVariable({ name: 'mail', value: 'own', is_sensitive: true }, 'project');
     await shop.useProject(other.project);
+    assert.match(await shop.run('status shop', 4), /is a different one/);
     const output = await shop.run(`${restore} --yes --verbose`, 4);
+    assert.doesNotMatch((await shop.cli.run(['status', 'shop'])).out, /is a different one/);
     assert.match(output, /Missing, and not in the backup: .*env:STRIPE/);
     assert.match(output, /variables get the values of the export: project\/color \[/);
     assert.match(output, /do not get the values of the export: project\/url, project\/mail/);

@@ -101,7 +101,7 @@ export function createAdminRouter(backends: Backends) {
           version: '1.10.17',
           elected: true,
           leader: '10.0.0.1:8080',
-          frameworkId: '6b4a1f2e-0000-4c1f-9d5c-2f8f2a3ab3c1-0001',
+          frameworkId: settings.frameworkId,
         });
       case 'GET /v2/deployments':
         return json(200, settings.deployments);

@@ -29,6 +29,8 @@ export interface DcosSettings {
   deployments: { id: string; affectedApps: string[]; affectedPods: string[] }[];
   /** Marathon embeds all optional fields, even if they were not requested. Default: false. */
   embedsAll: boolean;
+  /** Marathon's ID at Mesos, which another cluster does not have. */
+  frameworkId: string;
 }
 
 export interface DcosMockOptions extends Partial<DcosSettings> {

@@ -38,6 +38,7 @@ export async function startDcosMock(options: DcosMockOptions = {}): Promise<Dcos
     master: 0,
     deployments: [],
     embedsAll: false,
+    frameworkId: '6b4a1f2e-0000-4c1f-9d5c-2f8f2a3ab3c1-0001',
     ...(tryOut ? TRY_OUT : {}),
     ...pickSettings(options),
   };

@@ -10,7 +10,7 @@ const text = z.string().max(MAX_TEXT).optional().catch(undefined);
 const texts = z.array(z.string()).catch([]);
 
 /** `GET /v2/info` (d2iq-archive/marathon docs/docs/rest-api/public/api/v2/info.raml) */
-const infoSchema = z.looseObject({ version: text, leader: text });
+const infoSchema = z.looseObject({ version: text, leader: text, frameworkId: text });
 
 /** `GET /v2/deployments`: those in progress. */
 const deploymentsSchema = z
@@ -46,6 +46,8 @@ export interface MarathonInfo {
   version?: string | undefined;
   /** `host:port` of the leading instance. */
   leader?: string | undefined;
+  /** Given by Mesos, and stored in ZooKeeper. Unlike the ID at `/metadata`, it needs no further permission. */
+  frameworkId?: string | undefined;
 }
 
 /** @throws `dcos.*`, `http.*` */

@@ -61,6 +61,17 @@ describe('What is observed for a verdict', function () {
       assert.equal(await replacedWith(safetyOf('a'), restored), backup.id);
     });
 
+    it('follows servers that are replaced one by one, but not all at once', async () => {
+      const first = backupOfFile(made(5, { source: { servers: 'a,b,c' } }));
+      const isReplacedBy = async (servers: string) => {
+        await after(1, { origin: { servers } });
+        return (await readObservations(cluster(), [first], NOW)).replacedSince !== undefined;
+      };
+      for (const servers of ['b,c,d', 'c,d,e', 'd,e,f', 'e,f,g'])
+        assert.equal(await isReplacedBy(servers), false, servers);
+      assert.equal(await isReplacedBy('x,y,z'), true);
+    });
+
     it('replaces a damaged record, and creates no folder', async () => {
       await writeFile(join(folder, '.schedule.json.status'), '{"at":');
       assert.deepEqual((await after(1, { existing: [] })).existing, []);
