@@ -25,18 +25,19 @@ describe('DC/OS (mock): a cluster that was removed', function () {
     const connection = { ...fieldsAt(server.address), password: { env: 'PW' } };
     await at.configure({ dcos: { system: 'dcos', ...connection, ...KEPT_SETTINGS } });
     await run('backup dcos --yes');
-    await run('backup dcos --mode export');
-    assert.match(await run('status dcos'), /^Restorable/);
-    await run('manage remove dcos --yes');
   });
   afterEach(() => Promise.all([server.close(), folder.remove()]));
 
   it('gets its name and settings back at another address', async () => {
+    assert.match(await run('status dcos'), /^Restorable/);
+    await run('manage remove dcos --yes');
     await addUnnamed(at, 'dcos', fieldsAt(server.address.replace('127.0.0.1', 'localhost')));
     await assertHasKeptSettings(at, 'dcos');
   });
 
   it('is told from another cluster at its address, for which its export does not count', async () => {
+    await run('backup dcos --mode export');
+    await run('manage remove dcos --yes');
     server.clear();
     server.settings.frameworkId = 'another-0001';
     await addUnnamed(at, 'dcos', fieldsAt(server.address), [

@@ -34,7 +34,7 @@ export async function exportGroups(
   context.progress({ phase: 'Reading Marathon’s groups' });
   // Read first, so that a user without the permission gets the error that names it.
   const groups = await readGroups(api, context);
-  const [release, { version: marathonVersion }] = await Promise.all([
+  const [release, { version: marathonVersion, frameworkId }] = await Promise.all([
     readRelease(api, context),
     readMarathonInfo(api, context),
   ]);
@@ -52,7 +52,7 @@ export async function exportGroups(
     ...defined({ systemVersion: version }),
     notes: [...EXPORT_NOTES],
     phase: 'Exporting',
-    origin: { address: origin },
+    origin: { address: origin, ...defined({ clusterId: frameworkId }) },
   };
 }
 
