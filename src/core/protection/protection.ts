@@ -276,7 +276,7 @@ function missingPlaces(cluster: ProtectedCluster, { backup, newer, backUp }: Jud
     ),
     ...unprotected(wider.length > 0 ? [CLUSTER_ID] : [], {
       code: 'selectionWider',
-      label: 'added data not backed up',
+      label: 'new data not backed up',
       text: `Since the backup, you have changed ${listText(wider.map((field) => `"${field}"`))} to include more data. It is not backed up yet.`,
       ...fixedBy(backUp, 'backUp'),
     }),
