@@ -83,6 +83,9 @@ function deployShop({ environments, deployments }: ProjectState): void {
 /** Adds the daily and weekly backups of `main` that come before those of the mock's own sample. */
 function addScheduledBackups({ backups }: ProjectState): void {
   const newest = Date.parse(backups[0]?.created_at ?? '');
+  // Otherwise the newest backups would expire before older ones.
+  for (const backup of backups.filter(({ automated }) => automated))
+    backup.expires_at = platformTimestamp(Date.parse(backup.created_at) + 7 * DAY);
   for (const days of [2, 3, 4, 5, 6, 13, 20, 27, 34]) {
     const created = newest - days * DAY;
     backups.push(
