@@ -367,10 +367,13 @@ export function changesText(changes: Differences, noun?: string): string {
   return parts.join(', ') || 'unchanged';
 }
 
-/** A row of the tree has room for one count. */
+/** `3 objects removed, 12 added`. A narrow tree cuts off the end, so what users look for comes first. */
 export function shortChangesText(changes: Differences): string {
-  const { added, removed, changed } = changes;
-  return changeKindsOf(changes).length > 1
-    ? `${counted(added + removed + changed, 'object')} changed`
-    : changesText(changes, 'object');
+  const parts = (['removed', 'added', 'changed'] as const)
+    .filter((kind) => changes[kind] > 0)
+    .map(
+      (kind, at) =>
+        `${at === 0 ? counted(changes[kind], 'object') : countText(changes[kind])} ${kind}`,
+    );
+  return parts.join(', ') || 'unchanged';
 }

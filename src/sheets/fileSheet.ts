@@ -1,4 +1,4 @@
-import { toPolicyBackup } from '../core/backups/policyBackup';
+import { takenAtOf, toPolicyBackup } from '../core/backups/policyBackup';
 import { flawsOf } from '../core/protection/flaws';
 import type { InspectedFile } from '../core/ports';
 import { applicableEntries, type Fact, factsWithValues, type Sheet } from '../core/model/sheet';
@@ -16,12 +16,21 @@ import {
   withFlaws,
 } from './backup';
 
+/** A format notes its time some seconds after the start of the backup, which is what lists and plans show. */
+function withListedTime(fact: Fact, takenAt: string | undefined): Fact {
+  const [name, time] = fact;
+  const isLater = name === FACT.created && Date.parse(String(time)) > Date.parse(takenAt ?? '');
+  return isLater ? [name, takenAt, { as: 'time' }] : fact;
+}
+
 /** Builds the sheet of a file that was just read. Its contents take precedence over its manifest. */
 export function fileSheet(file: InspectedFile, context: BackupContext = {}): Sheet {
   const { sheet, backup, verification, error } = file;
   const versionText = `by version ${verification?.by ?? ''}`;
   const facts: Fact[] = [
-    ...factsWithValues(sheet.facts),
+    ...factsWithValues(sheet.facts).map((fact) =>
+      withListedTime(fact, backup && takenAtOf(backup.manifest)),
+    ),
     ...(backup?.manifest.incremental
       ? sizeFacts(backup.manifest)
       : [[FACT.size, file.size, { as: 'bytes' }] satisfies Fact]),

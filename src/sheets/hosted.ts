@@ -137,7 +137,10 @@ export function hostedSheet(
     const facts: Fact[] = [['Time', restore.at, { as: 'time' }], ...restore.parts.map(partFact)];
     return { tone, icon, title: `Restore ${restores.length - at}: ${word}`, text: reason, facts };
   });
-  const noDownload = platform?.download ? fetch : 'The platform offers no download.';
+  const instead = context.system?.capabilities.exports
+    ? ' An export is a separate file, made from the running cluster.'
+    : '';
+  const noDownload = platform?.download ? fetch : `The platform offers no download.${instead}`;
   return {
     title: hostedLabel(backup, context.time),
     verdict: hostedVerdict(backup),

@@ -1,4 +1,4 @@
-import { indexTitle } from '../core/model/backupFacts';
+import { indexTitle, unpackedFact } from '../core/model/backupFacts';
 import type { RestoreChoices } from '../core/model/model';
 import type { RestoreResult } from '../core/operations/restore/preparedRestore';
 import {
@@ -54,15 +54,14 @@ export function restoreFacts(plan: AnyPlan, backupName?: string): Fact[] {
       ...hostedFacts(plan.backup),
     ];
   const { identity, stats = [], counts, totalSize, contentBytes } = plan.content;
-  const records = stats.reduce((sum, { count }) => sum + count, 0);
-  const size = bytesText(totalSize);
   return [
     ['Backup', backupName ?? plan.source],
     ['ID', plan.backupId, { as: 'code' }],
     plan.contentTime ? ['Made', plan.contentTime, { as: 'time' }] : ['Made', 'unknown'],
     ['Size', bytesText(contentBytes || totalSize)],
+    unpackedFact(plan.content.incremental ? totalSize : identity.size),
     // A format without records has counts of its own.
-    ['Content', records ? `${size} in ${counted(records, 'record')}` : contentsSummaryText(counts)],
+    ['Content', stats.length === 0 && contentsSummaryText(counts)],
     [indexTitle(identity), identity.index],
     [`${indexTitle(identity)} now`, plan.current.index],
     ['Objects', plan.changes && statusCountsText(plan.changes)],

@@ -11,7 +11,7 @@ export const NEEDS_EDITOR = 'No scheduled backup is made while VS Code is closed
 export const ONLY_ON_PLATFORM = 'If the platform loses the cluster, its backups are lost too.';
 
 export const SETUP_REASONS: Readonly<Record<SetupLack, string>> = {
-  schedule: 'Backups are only made by hand.',
+  schedule: 'New backups are only made by hand.',
   copy: 'If the backup folder is lost, so are the backups.',
   encryption: 'Anyone who gets a backup can read its contents.',
 };

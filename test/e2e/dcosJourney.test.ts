@@ -71,7 +71,7 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
     await workbench.pick('Back Up Now');
     assert.match(await workbench.dialogText(), /Marathon restarts/);
     const question = await workbench.dialogDetails();
-    assert.match(question, /Marathon restarts\. Running tasks continue/);
+    assert.match(question, /Marathon restarts\. The restart itself stops no task/);
     assert.match(question, /stays there/);
     dcos.hold('backup');
     await workbench.answerDialog('Back Up');

@@ -61,7 +61,7 @@ describe('A person who relies on what the editor shows @repeatable', function ()
     await workbench.expand(VIEW, /^prod/);
     await workbench.row(VIEW, /^Find missing objectssince the last backup/);
     await workbench.expand(VIEW, /^Find missing objects/);
-    await workbench.row(VIEW, /^Nothing is missingas of \d\d:\d\d/);
+    await workbench.row(VIEW, /^Nothing is missingfrom the backup of .+ · as of \d\d:\d\d/);
     await workbench.screenshotsInThemes('true-nothing-missing');
     await workbench.openView('Explorer');
     await consul.request('DELETE', '/v1/kv/limits');

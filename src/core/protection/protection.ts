@@ -258,10 +258,9 @@ function entryOf({ loss: { id, files, bytes, cause }, keptIn }: KeptLoss) {
   return { id, amount: { files, bytes }, cause, ...defined({ backupId: keptIn }) };
 }
 
-/** What a backup should have had, or what the configuration has asked for since. */
+/** What a backup should have had. */
 function missingPlaces(cluster: ProtectedCluster, { backup, newer, backUp }: Judged): Protection[] {
-  const { rules, folders } = cluster.selection ?? {};
-  const wider = backup.inventory && rules ? widerFields(backup.inventory, rules) : [];
+  const { folders } = cluster.selection ?? {};
   const partial: ProtectionReason = {
     code: 'partial',
     label: 'parts left out',
@@ -274,27 +273,44 @@ function missingPlaces(cluster: ProtectedCluster, { backup, newer, backUp }: Jud
     ...folderReasons(backup, { name: cluster.name, decisions: folders }, backUp).flatMap(
       ({ ids, ...reason }) => unprotected(ids, reason),
     ),
-    ...unprotected(wider.length > 0 ? [CLUSTER_ID] : [], {
-      code: 'selectionWider',
-      label: 'new data not backed up',
-      text: `Since the backup, you have changed ${listText(wider.map((field) => `"${field}"`))} to include more data. It is not backed up yet.`,
-      ...fixedBy(backUp, 'backUp'),
-    }),
   ];
 }
 
-/** What has appeared since the backup. A schedule takes care of it, as of any other change, so it is then no reason. */
-function newPlaces(
-  { existing = [], policy }: ProtectedCluster,
-  { backup: { inventory, part }, backUp }: Judged,
+function newIds(
+  { existing = [] }: ProtectedCluster,
+  { inventory, part }: PolicyBackup,
   named: readonly Protection[],
-): Protection[] {
+): string[] {
   if (inventory === undefined || part === true) return [];
   const { stored } = inventory;
   if (Object.keys(stored).length >= MAX_STORED) return [];
   const shares = Object.values(stored).flatMap(({ sharedAs = [] }) => sharedAs);
   const known = new Set([...Object.keys(stored), ...shares, ...named.map(({ id }) => id)]);
-  const ids = existing.filter((id) => !known.has(id));
+  return existing.filter((id) => !known.has(id));
+}
+
+/** What has appeared since the backup, or what the configuration has asked for since. One backup ends both, so they are one reason. */
+function newPlaces(
+  cluster: ProtectedCluster,
+  { backup, backUp }: Judged,
+  named: readonly Protection[],
+): Protection[] {
+  const { policy, selection } = cluster;
+  const ids = newIds(cluster, backup, named);
+  const wider = backup.inventory && selection ? widerFields(backup.inventory, selection.rules) : [];
+  if (wider.length > 0) {
+    const fields = listText(wider.map((field) => `"${field}"`));
+    const lacking =
+      ids.length > 0 ? `Not backed up yet: ${truncatedListText(ids)}.` : 'It is not backed up yet.';
+    // The health check does not list all that a field can select.
+    return unprotected([CLUSTER_ID, ...ids], {
+      code: 'selectionWider',
+      label: 'new data not backed up',
+      text: `Since the backup, you have changed ${fields} to include more data. ${lacking}`,
+      ...fixedBy(backUp, 'backUp'),
+    });
+  }
+  // A schedule takes care of what has appeared, as of any other change, so it is then no reason.
   if (policy?.schedules?.length) return ids.map((id) => ({ id, state: 'unprotected' }));
   return unprotected(ids, {
     code: 'newPlace',

@@ -1,5 +1,6 @@
 import type { FolderRetention } from '../config/policy';
 import { type DateFormatter, scheduledBackupNoun } from '../time/dateText';
+import { type Interval, nextBucket } from '../time/interval';
 import { alwaysKeptBackups, LAST_OF_PLACE } from './alwaysKept';
 import { byKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
@@ -35,7 +36,7 @@ export function applyPolicy(
 ): void {
   const counted = backups.filter((backup) => isUsable(backup) && isDatedBy(backup, now));
   for (const kind of byKind(counted)) {
-    if (kind.scheduled) applySchedules(policy, kind.backups, dates);
+    if (kind.scheduled) applySchedules(policy, kind.backups, now, dates);
   }
   for (const [backup, { whyKept, whyDeleted, ...end }] of manualTerms(policy, counted)) {
     if ((end.endsAt ?? Infinity) > now) {
@@ -87,19 +88,28 @@ function keep(backup: Candidate, by: string, why: string): void {
 function applySchedules(
   { schedules = [], timeZone }: FolderRetention,
   backups: readonly Candidate[],
+  now: number,
   dates: DateFormatter,
 ): void {
   const valid = validSchedules({ schedules }, 'backupFolder');
   if (valid.length === 0) {
     for (const backup of backups) keep(backup, 'scheduled', 'made by a schedule, without a limit');
   }
+  const endOf = ({ created }: Candidate, interval: Interval) =>
+    nextBucket(created, interval, timeZone);
   for (const schedule of valid) {
     const { interval, count, parsedInterval } = schedule;
     const { kept, dropped } = applySchedule(backups, schedule, timeZone);
     const noun = scheduledBackupNoun(parsedInterval);
+    // Another schedule makes a backup before this interval ends, and that one takes the place.
+    const isTemporary = (backup: Candidate) =>
+      backup === kept.at(-1) &&
+      endOf(backup, parsedInterval) > now &&
+      valid.some((other) => endOf(backup, other.parsedInterval) < endOf(backup, parsedInterval));
     for (const backup of kept) {
       const which = dates.interval(backup.created, parsedInterval);
-      keep(backup, interval, `the ${noun} of ${which} ${keptCountText(count)}`);
+      const term = isTemporary(backup) ? 'until a newer one takes its place' : keptCountText(count);
+      keep(backup, interval, `the ${noun} of ${which} ${term}`);
     }
     for (const { backup, cause } of dropped)
       backup.deleteReasons.push(dropReasonOf(schedule, cause));

@@ -17,7 +17,7 @@ import {
   stateTexts,
 } from '../backup';
 import { hostedSheet } from '../hosted';
-import { spanText } from '../../text/figures';
+import { counted, spanText } from '../../text/figures';
 import { rowFacts, type RowSheet, rowTitle } from '../row';
 import { backupTimeText } from './backupTime';
 import { incrementalSizeText } from './sizeFacts';
@@ -60,6 +60,12 @@ export function backupRow(backup: Backup, now: Date, given: BackupContext = {}) 
   };
 }
 
+/** Rounded down to "1 day", almost half of the time would be missing. */
+function timeLeftText(seconds: number): string {
+  const hours = Math.floor(seconds / 3600);
+  return hours >= 24 && hours < 48 ? counted(hours, 'hour') : spanText(seconds);
+}
+
 function platformRow(
   { onPlatform, created, undated, expires }: PlatformBackup,
   now: Date,
@@ -70,7 +76,7 @@ function platformRow(
   const sheet = hostedSheet(dated, context);
   const { system } = context;
   const secondsLeft = ((expires ?? 0) - now.getTime()) / 1000;
-  const expiry = secondsLeft > 0 ? `expires in ${spanText(secondsLeft)}` : 'expired';
+  const expiry = secondsLeft > 0 ? `expires in ${timeLeftText(secondsLeft)}` : 'expired';
   return {
     sheet,
     problem: sheet.verdict.tone !== 'good' && sheet.verdict.title,

@@ -19,7 +19,7 @@ import {
 } from '../../sheets/clusterState';
 import { machineTitle } from '../../sheets/silence';
 import { RESTORE_UNFINISHED } from '../../sheets/unfinished';
-import { counted } from '../../text/figures';
+import { ageText, counted } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../store/copyLocations';
 import { type Fix, fixesOf, silenceFixes } from '../ui/fixes';
@@ -62,7 +62,11 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
   // One line. All else is on the cluster's page.
   const facts = state.silence
     ? lastSeenFacts(entry, now)
-    : applicableEntries([countFact(findings), scheduleFact(findings, now), copiesFact(findings)]);
+    : applicableEntries([
+        countFact(findings, now),
+        scheduleFact(findings, now),
+        copiesFact(findings),
+      ]);
   const shown: ShownCluster = {
     key,
     name: entryTitle(entry),
@@ -182,11 +186,16 @@ function copiesFact({ entry, state, backups }: ClusterFindings): Fact | undefine
   return text(elsewhere > 0 ? counted(elsewhere, 'other location') : 'the same disk');
 }
 
-function countFact({ backups }: ClusterFindings): Fact | undefined {
+function countFact({ backups, state }: ClusterFindings, now: Date): Fact | undefined {
   if (backups.length === 0) return undefined;
   const undated = backups.filter((backup) => backup.undated).length;
+  // A verdict's label shows its reason in place of the age.
+  const used = state.verdict?.reasons.length ? state.verdict.backup : undefined;
   const text = applicableEntries([
     counted(backups.length, 'backup'),
+    used &&
+      !used.undated &&
+      `newest restorable ${ageText(used.created, now.getTime() + (state.clockOffsetMs ?? 0))}`,
     undated > 0 && `${undated} without a known time`,
   ]);
   return { icon: 'archive', text: text.join(', ') };

@@ -12,6 +12,8 @@ import type { Losses, MissingState, MissingStore } from '../store/missingStore';
 import { errorNode, noteNode, type SheetNode } from './nodes';
 
 const MAX_ROWS = 100;
+const EARLIER_LOSSES =
+  'To find an object that was deleted before that backup, run "Search All Backups".';
 
 /** The heading of what a cluster has lost since its newest restorable backup. Absent if that can't be compared. */
 export function missingNode(
@@ -76,13 +78,18 @@ function missingRows(entry: ClusterEntry, backup: StoredBackup, id: string, stat
   // Below the objects, so that no row moves away under the pointer.
   return applicableEntries([
     ...rows,
-    isComparing ? comparing : rows.length === 0 && nothingMissingRow(entry, id, losses),
+    isComparing ? comparing : rows.length === 0 && nothingMissingRow(entry, backup, id, losses),
     hasData && noteNode(id, 'info', 'Single files and table rows are not checked'),
   ]);
 }
 
 /** A click compares again. */
-function nothingMissingRow(entry: ClusterEntry, parent: string, losses: { at: number }): SheetNode {
+function nothingMissingRow(
+  entry: ClusterEntry,
+  backup: StoredBackup,
+  parent: string,
+  losses: { at: number },
+): SheetNode {
   const row = noteNode(parent, 'empty', 'Nothing is missing');
   const hint = 'Select this row to compare again.';
   return {
@@ -91,8 +98,14 @@ function nothingMissingRow(entry: ClusterEntry, parent: string, losses: { at: nu
     command: commands.refreshClusters,
     sheet: (now) => ({
       ...row.sheet(now),
-      words: [asOfText(losses, now)],
-      notices: [{ tone: 'info', title: hint }],
+      words: [
+        `from the backup of ${backupTimeText(backup, backup.created, now)}`,
+        asOfText(losses, now),
+      ],
+      notices: [
+        { tone: 'info', title: EARLIER_LOSSES },
+        { tone: 'info', title: hint },
+      ],
       screenReaderHint: hint,
     }),
   };

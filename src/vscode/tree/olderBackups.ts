@@ -1,4 +1,5 @@
 import { platformPartOf, type Backup } from '../../core/backups/backup';
+import { isRefused } from '../../core/backups/platformBackups';
 import { applicableEntries } from '../../core/model/sheet';
 import { defined } from '../../core/util/defined';
 import { dayText } from '../../text/localTime';
@@ -43,6 +44,7 @@ export function problemCounts(backups: readonly Backup[]): string[] {
     damaged: backups.filter(({ check, hosted }) => check === 'damaged' && !hosted),
     missing: backups.filter(({ missing, copyOnly }) => missing && !copyOnly),
     failed: backups.filter(({ failed, busy }) => failed && !busy),
+    'not restorable': backups.flatMap((backup) => platformPartOf(backup) ?? []).filter(isRefused),
     'in progress': backups.filter((backup) => platformPartOf(backup)?.state === 'inProgress'),
   };
   return Object.entries(counts).flatMap(([word, { length }]) =>

@@ -148,7 +148,8 @@ function arrangeFacts(
   { listed, summary = [] }: FilePage,
 ) {
   const facts: Fact[] = factsWithValues(sheet.facts);
-  if (listed && !listed.manifest.drill) facts.push([FACT.rehearsal, 'never']);
+  if (listed && !facts.some(([name]) => name === FACT.rehearsal))
+    facts.push([FACT.rehearsal, 'never']);
   if (listed && !listed.location && !listed.manifest.copies?.length)
     facts.push([FACT.copy, 'none']);
   return backupPageLayout({ ...sheet, facts }, summary);

@@ -91,7 +91,7 @@ describe('What is protected on a machine with Compose', () => {
       ],
     );
     await configure();
-    assert.deepEqual(await codes(), ['selectionWider', 'newPlace']);
+    assert.deepEqual(await codes(), ['selectionWider']);
     await backUp('--no-part', 'images');
     await machine.engine.docker('volume', 'create', 'later');
     assert.deepEqual(await codes(), ['newPlace', 'imageNotSaved']);

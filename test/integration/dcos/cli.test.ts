@@ -82,7 +82,7 @@ describe('The command line against the mock of DC/OS', function () {
     const { out, err } = await call(['create', 'prod', '--label', 'weekly']);
     assert.match(out, /^Backed up "prod": weekly-[0-9a-f-]{36}, ready\n/);
     assert.match(err, /Marathon restarts/);
-    assert.match(err, /Running tasks continue/);
+    assert.match(err, /The restart itself stops no task/);
     assert.match(err, /Covers: Only Marathon’s state/);
     assert.deepEqual(await at.backupFolderFiles(), []);
 

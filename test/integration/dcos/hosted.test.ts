@@ -106,7 +106,7 @@ describe('DC/OS: backups of the backup service', function () {
     assert.equal(plan.safetyBackup, true);
     const line = (code: string) => plan.items.find((item) => item.code === code);
     assert.equal(line('dcos.marathonRestarts')?.severity, 'warning');
-    assert.match(line('dcos.marathonRestarts')?.detail ?? '', /Running tasks continue/);
+    assert.match(line('dcos.marathonRestarts')?.detail ?? '', /The restart itself stops no task/);
     assert.equal(line('dcos.tasksKilled')?.destructive, true);
     assert.equal(line('dcos.noHistory')?.severity, 'info');
     assert.match(line('dcos.covers')?.title ?? '', /only the state of the root Marathon/);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { backupOfFile } from '../../../src/core/backups/backup';
+import { factsWithValues } from '../../../src/core/model/sheet';
 import type { InspectedFile } from '../../../src/core/ports';
 import { backupSheet } from '../../../src/sheets/backup';
 import { backupsTable } from '../../../src/sheets/backupsTable';
@@ -26,6 +27,20 @@ describe('the sheet of a backup', () => {
     assert.equal(backupSheet(backup).verdict.tone, 'warning');
     const { rows } = backupsTable([backupOfFile(backup)], new Date(at));
     assert.ok(rows[0]?.cells.includes('DATA MAY BE MISSING'));
+  });
+
+  it('has the time that lists show, unless its contents are older', () => {
+    const backup = { ...file, manifest: { ...file.manifest, created: at } };
+    const { encryption } = file.manifest;
+    const shown = (time: string) => {
+      const sheet = { title: '', facts: [['Created', time, { as: 'time' }]] };
+      const { facts } = fileSheet({ sheet, backup, encryption } as InspectedFile);
+      return factsWithValues(facts)
+        .filter(([name]) => name === 'Created')
+        .map(([, value]) => value);
+    };
+    assert.deepEqual(shown('2026-12-20T12:00:03Z'), [at]);
+    assert.deepEqual(shown('2026-12-19T08:00:00Z'), ['2026-12-19T08:00:00Z']);
   });
 
   it('warns of a damaged copy of an intact file', () => {

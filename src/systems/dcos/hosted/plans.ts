@@ -30,7 +30,7 @@ import type { ApiBackup } from '../api/apiSchemas';
 const MARATHON_RESTARTS = warning(
   'dcos.marathonRestarts',
   'Marathon restarts',
-  'Running tasks continue. Until Marathon has a leader again, nothing can be launched, scaled, deployed or restarted, and Admin Router may return errors.',
+  'The restart itself stops no task. Until Marathon has a leader again, nothing can be launched, scaled, deployed or restarted, and Admin Router may return errors.',
 );
 
 const SCOPE_LINE = info(

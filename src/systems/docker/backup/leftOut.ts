@@ -35,7 +35,7 @@ export function leftOutUnreadable(failed: ReadonlyMap<Definition, Error>): LeftO
 
 /** Volumes that the configuration leaves out. */
 export function leftOutExcluded(volumes: readonly Definition[]): LeftOut {
-  const message = 'The configuration leaves it out (`excludeVolumes`).';
+  const message = 'It was excluded at the time of the backup (`excludeVolumes`).';
   return { left: volumes.map((one) => leftOutVolume(one, 'notChosen', message)), incomplete: [] };
 }
 

@@ -293,9 +293,10 @@ function volumeUsers(
   ];
 }
 
+/** A network, config or secret does not run. In green, it would look as if it were backed up. */
 function plainItem({ id, kind, name, value }: Definition): ContentsItem {
   const driver = typeof value.Driver === 'string' ? value.Driver : undefined;
-  return { id, kind, name, description: kind, state: 'good', facts: factRows({ Driver: driver }) };
+  return { id, kind, name, description: kind, state: 'idle', facts: factRows({ Driver: driver }) };
 }
 
 function volumeItem(

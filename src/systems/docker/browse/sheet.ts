@@ -167,7 +167,10 @@ function buildSheet(found: ArchiveFindings, { report, error }: ReadBackup): Shee
         ...sizeTable(
           'part',
           ['Dump, log or image', 'Files'],
-          contents.filter(({ id }) => !id).map(volumeRow),
+          // These are restored as a whole, and have this size on the cluster's page.
+          contents
+            .filter(({ id }) => !id)
+            .map((one) => volumeRow({ ...one, fileBytes: one.bytes })),
         ),
         title: 'Other data',
       },

@@ -69,6 +69,7 @@ function buildUcpSheet(found: UcpFindings, unreadable: readonly string[], read: 
   const { volumes, certificates, rule } = found;
   const { manifest, error, now } = read;
   const title = `Backup of ${productTitleOf(read) ?? 'UCP or MKE'}`;
+  const outside = volumes.reduce((rest, { files }) => rest - files, rule.files);
   const expiring = (state: string) =>
     certificates.filter(({ notAfter }) => expiryState(notAfter, now) === state).length;
   return {
@@ -88,7 +89,12 @@ function buildUcpSheet(found: UcpFindings, unreadable: readonly string[], read: 
     facts: factsOf(read),
     tables: [
       volumes.length > 0 && ruleTable(rule, wasReadCompletely(error)),
-      sizeTable('volume', ['Volume', 'Files'], volumes.map(volumeRow)),
+      {
+        ...sizeTable('volume', ['Volume', 'Files'], volumes.map(volumeRow)),
+        ...(outside > 0 && {
+          about: `The backup also has ${counted(outside, 'file')} outside the volumes.`,
+        }),
+      },
       certificatesTable(certificates, now),
     ],
   };
@@ -114,7 +120,7 @@ function factsOf(read: ReadBackup): Fact[] {
     ...Object.entries(source).map(([name, value]): Fact => {
       return [SOURCE_TITLES[name] ?? `From ${name}`, value, { as: 'code' }];
     }),
-    ['Restore rehearsed', !read.error && impossible, { detail }],
+    [FACT.rehearsal, !read.error && impossible, { detail }],
   ];
 }
 

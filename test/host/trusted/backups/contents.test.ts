@@ -183,8 +183,13 @@ describe('Browsing a backup @repeatable', function () {
         const rows = heading ? tree.getChildren(heading) : [];
         return rows[0] && tree.getTreeItem(rows[0]);
       };
-      await until('the counts', () => String(row()?.description).includes('3 objects changed'));
-      assert.match(row()?.accessibilityInformation?.label ?? '', /3 objects changed/);
+      await until('the counts', () =>
+        String(row()?.description).includes('1 object removed, 1 added, 1 changed'),
+      );
+      assert.match(
+        row()?.accessibilityInformation?.label ?? '',
+        /1 object removed, 1 added, 1 changed/,
+      );
     } finally {
       tree.dispose();
     }

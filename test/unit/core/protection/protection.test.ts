@@ -3,7 +3,7 @@ import { backupsOf } from '../../../../src/core/backups/backup';
 import type { Amount, SelectionRule } from '../../../../src/core/model/inventory';
 import { planRemoval } from '../../../../src/core/operations/prune/deleteBackup';
 import { nextInventory } from '../../../../src/core/protection/nextInventory';
-import { protectionOf } from '../../../../src/core/protection/protection';
+import { protectionOf, reasonsOf } from '../../../../src/core/protection/protection';
 import { widerFields } from '../../../../src/core/protection/selection';
 import { verdictOf } from '../../../../src/core/verdict/verdict';
 import { verdictReport } from '../../../../src/core/verdict/verdictReport';
@@ -317,6 +317,23 @@ describe('An acknowledged exclusion that matched nothing', () => {
     assert.deepEqual(
       [isListed([unused], rules), isListed([unused], []), isListed([], rules)],
       [true, false, false],
+    );
+  });
+});
+
+describe('A volume whose exclusion was removed', () => {
+  it('is one reason, which names it', () => {
+    const selection = [{ field: 'excludeVolumes', patterns: ['reports'] }];
+    const backups = backupsOf([made(1, { inventory: { stored: {}, selection } })]);
+    const cluster = { name: 'prod', selection: { rules: [] }, existing: ['volume/a/reports'] };
+    const reasons = backups.flatMap((backup) =>
+      reasonsOf(protectionOf(backups, cluster, { backup, backUp: [] })),
+    );
+    assert.deepEqual(
+      reasons.map(({ text }) => text),
+      [
+        'Since the backup, you have changed "excludeVolumes" to include more data. Not backed up yet: volume/a/reports.',
+      ],
     );
   });
 });

@@ -45,7 +45,7 @@ describe('Retention: the decision', () => {
     ];
     assert.deepEqual(rows(policy, given), [
       '- 2026-11-22T01:00:00Z [] there is a newer backup of the same day, month',
-      '+ 2026-11-22T09:00:00Z [1d 1M] the daily backup of 22 November (the last 2 are kept), the monthly backup of November 2026 (the last 3 are kept)',
+      '+ 2026-11-22T09:00:00Z [1d 1M] the daily backup of 22 November (the last 2 are kept), the monthly backup of November 2026 until a newer one takes its place',
       '+ 2026-11-20T09:00:00Z [1d] the daily backup of 20 November (the last 2 are kept)',
       '- 2026-11-18T09:00:00Z [] the policy keeps only 2 daily backups, there is a newer backup of the same month',
       '+ 2026-10-31T23:59:00Z [1M] the monthly backup of October 2026 (the last 3 are kept)',
@@ -338,5 +338,20 @@ describe('Retention: the decision', () => {
     const took = (user + system) / 1000;
     assert.equal(decisions.filter(({ keep }) => keep).length, 24 + 365 - 2);
     assert.ok(took < 2000, `${took} ms of the processor`);
+  });
+});
+
+describe('Retention: a pause of the backups', () => {
+  it('costs no more backups than were made since, however long it was', () => {
+    const given = ['10-07', '10-08', '10-09', '11-22'].map((day) =>
+      backup(`2026-${day}T02:00:00Z`),
+    );
+    const decided = rows({ schedules: [{ interval: '1d', count: 3 }] }, given);
+    assert.deepEqual(decided.map((row) => row.slice(0, 12)).sort(), [
+      '+ 2026-10-08',
+      '+ 2026-10-09',
+      '+ 2026-11-22',
+      '- 2026-10-07',
+    ]);
   });
 });

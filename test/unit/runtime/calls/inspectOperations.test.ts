@@ -177,7 +177,7 @@ describe('The sheet of a backup', () => {
       // Encrypted, with a name that does not reveal the format.
       const opened = await open('backup.tar', await encryptBytes(await ucpArchive()), 'ucp');
       const names = applicableEntries(opened.sheet.facts).map(([name]) => name);
-      assert.ok(names.includes('Restore rehearsed'));
+      assert.ok(names.includes('Rehearsal'));
       assert.deepEqual(verdict(opened), ['good', 'Verified']);
       assert.equal(opened.encryption.kind, 'passphrase');
       const results = table(opened, 'conditions').rows.map(({ cells }) => text(cells[1]));

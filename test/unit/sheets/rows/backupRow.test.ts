@@ -18,10 +18,10 @@ function rowText(fields: Partial<Manifest>, context: Parameters<typeof backupTre
 
 describe('The row of a backup', () => {
   it('has its time or label, then what changed', () => {
-    assert.equal(rowText({}, { changes }), `${time} | 4 objects changed`);
+    assert.equal(rowText({}, { changes }), `${time} | 1 object removed, 1 added, 2 changed`);
     assert.equal(
       rowText({ label: 'friday', pin: true }, { changes, isNewestRestorable: true }),
-      `friday | pinned | default for restores | ${time} | 4 objects changed`,
+      `friday | pinned | default for restores | ${time} | 1 object removed, 1 added, 2 changed`,
     );
   });
 

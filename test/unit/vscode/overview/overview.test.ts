@@ -189,6 +189,12 @@ describe('a cluster in the overview', () => {
     assert.equal(unencryptedText(summaryOf([encrypted]).entry), undefined);
   });
 
+  it('has the age of its backup among the facts if the verdict names a problem instead', () => {
+    const lost = backup({ id: 'old', created: 1, missing: true });
+    assert.equal(summaryOf([backup(), lost]).facts[0], '2 backups, newest restorable 2 hours ago');
+    assert.equal(summaryOf([backup()]).facts[0], '1 backup');
+  });
+
   it('counts a backup that has no place on the timeline', () => {
     const undated = backup({ undated: true });
     assert.deepEqual(

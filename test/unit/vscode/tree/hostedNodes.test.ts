@@ -104,6 +104,14 @@ describe('Backups on a platform', () => {
     assert.deepEqual(groupWords({ asking: true }), []);
   });
 
+  it('are counted with those that the platform would not restore', () => {
+    const refused: HostedBackup = { ...ready, id: '5', restore: 'It is not restorable.' };
+    assert.deepEqual(groupWords({ asking: false, backups: [refused, ready] }), [
+      '2',
+      '1 not restorable',
+    ]);
+  });
+
   it('are in one list with those in the backup folder, newest first', () => {
     const stored = ['11', '09'].map((hour) =>
       sampleBackup({ created: `2026-05-03T${hour}:00:00Z` }),
@@ -166,6 +174,8 @@ describe('Backups on a platform', () => {
     const expires = (hours: number) => new Date(now.getTime() + hours * 3_600_000).toISOString();
     const kept = { ...ready, name: ready.id, automated: true, expires: expires(5) };
     assert.equal(rowText(kept, sampleEntry('upsun')), `${time} | expires in 5 hours`);
+    assert.match(rowText({ ...kept, expires: expires(46) }), /expires in 46 hours$/);
+    assert.match(rowText({ ...kept, expires: expires(50) }), /expires in 2 days$/);
     assert.match(rowText({ ...ready, pinned: true }), /pinned/);
     assert.match(rowText({ ...kept, expires: expires(-1) }), /expired$/);
   });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { backupsOf } from '../../../../src/core/backups/backup';
 import type { Verdict } from '../../../../src/core/verdict/verdict';
 import { rowFacts } from '../../../../src/sheets/row';
+import { timeText } from '../../../../src/text/localTime';
 import type { ClusterEntry } from '../../../../src/vscode/store/clusterStore';
 import type { MissingState, MissingStore } from '../../../../src/vscode/store/missingStore';
 import { missingNode } from '../../../../src/vscode/tree/missingNode';
@@ -9,6 +10,7 @@ import type { SheetNode } from '../../../../src/vscode/tree/nodes';
 import { made } from '../../core/backups/files';
 
 const NOW = new Date(2026, 4, 3, 10, 30);
+const FROM = `from the backup of ${timeText(made(1).manifest.created, NOW)}`;
 const none = (at: Date) => ({ objects: [], unlisted: [], hasData: false, at: at.getTime() });
 
 /** Returns the texts of the heading and of the rows below it. */
@@ -28,13 +30,16 @@ function shown(state: MissingState, health = 'known'): string[] {
 }
 
 describe('The row of missing objects', () => {
-  it('says when nothing was missing, with the day if that was not today', () => {
+  it('says from which backup and when nothing was missing, with the day if that was not today', () => {
     assert.deepEqual(shown({ losses: none(NOW) }), [
       'Find missing objects | none as of 10:30',
-      'Nothing is missing | as of 10:30',
+      `Nothing is missing | ${FROM} | as of 10:30`,
     ]);
     const yesterday = none(new Date(2026, 4, 2, 9, 5));
-    assert.equal(shown({ losses: yesterday })[1], 'Nothing is missing | as of 2 May 09:05');
+    assert.equal(
+      shown({ losses: yesterday })[1],
+      `Nothing is missing | ${FROM} | as of 2 May 09:05`,
+    );
   });
 
   it('does not say that nothing is missing while it compares again', () => {

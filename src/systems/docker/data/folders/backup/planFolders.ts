@@ -275,7 +275,10 @@ function whyLeftOut(
     };
   }
   if (one.state === 'excluded') {
-    return { reason: 'notChosen', message: 'The configuration leaves it out (`folders.exclude`).' };
+    return {
+      reason: 'notChosen',
+      message: 'It was excluded at the time of the backup (`folders.exclude`).',
+    };
   }
   if (one.error !== undefined) return { reason: 'notKept', message: one.error.message };
   const uses = one.uses.filter(({ state }) => state === 'running');
