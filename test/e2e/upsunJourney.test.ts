@@ -54,7 +54,7 @@ describe('A person with a project on Upsun @repeatable', function () {
   it('sees the environments and the state of each backup', async () => {
     await workbench.row(VIEW, { spoken: /^Cluster shop, .*healthy/ });
     await workbench.row(VIEW, { spoken: /^Backups of shop, 7, .*not change your Git/ });
-    await workbench.row(VIEW, /^main4 backups · 2 hours ago$/);
+    await workbench.row(VIEW, /^main4 backups · 1 not restorable · 2 hours ago$/);
     await workbench.row(VIEW, /^feature\/old-idea1/);
     await workbench.row(VIEW, /default for restores · .*expires in /);
     await workbench.row(VIEW, /^Not restorable: \d+ \w+ /);

@@ -239,7 +239,7 @@ describe('Backups on a platform, in the editor @repeatable', function () {
       const [x, main] = rows;
       assert.match((item(group()).tooltip as vscode.MarkdownString).value, /not change your Git/);
       assert.deepEqual([item(x).label, item(main).label], ['feature/x', 'main']);
-      assert.match(String(item(main).description), /^2 · 2 hours ago$/);
+      assert.match(String(item(main).description), /^2 backups · 2 hours ago$/);
       assert.match(
         item(main).accessibilityInformation?.label ?? '',
         /^Environment main, 2 backups, 2 hours ago/,

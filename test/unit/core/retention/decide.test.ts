@@ -314,7 +314,7 @@ describe('Retention: the decision', () => {
       decisions.filter(({ keptBy }) => keptBy.includes('1w')).map(({ id }) => day(id)),
       ['2026-11-22T12:00', '2026-11-15T22:00', '2026-11-08T22:00', '2026-11-01T22:00'],
     );
-    assert.match(decisions[0]?.why ?? '', /the week of 16 November \(the last 4 are kept\)/);
+    assert.match(decisions[0]?.why ?? '', /the week of 16 November until a newer one/);
     assert.match(
       decisions[0]?.why ?? '',
       /the hourly backup of 22 November, 13:00 \(the last 24 are kept\)/,
