@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { backupOfFile } from '../../../src/core/backups/backup';
-import { factsWithValues } from '../../../src/core/model/sheet';
+import { factsWithValues, type Sheet } from '../../../src/core/model/sheet';
 import type { InspectedFile } from '../../../src/core/ports';
 import { backupSheet } from '../../../src/sheets/backup';
 import { backupsTable } from '../../../src/sheets/backupsTable';
@@ -33,7 +33,7 @@ describe('the sheet of a backup', () => {
     const backup = { ...file, manifest: { ...file.manifest, created: at } };
     const { encryption } = file.manifest;
     const shown = (time: string) => {
-      const sheet = { title: '', facts: [['Created', time, { as: 'time' }]] };
+      const sheet: Sheet = { title: '', facts: [['Created', time, { as: 'time' }]] };
       const { facts } = fileSheet({ sheet, backup, encryption } as InspectedFile);
       return factsWithValues(facts)
         .filter(([name]) => name === 'Created')
