@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { open, readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { HostedBackup } from '../../src/core/model/model';
@@ -54,6 +55,7 @@ async function overview(shoot: TakeScreenshot): Promise<void> {
     await window.runCommand('Cluster Backup: Show Status Overview');
     await page.getByRole('heading', { name: /^\d+ of \d+/ }).waitFor();
     await page.locator('.amounts[d^="M"]').nth(1).waitFor();
+    assert.equal(await page.getByText('Damaged, missing or failed').count(), 0);
     await shoot(window, 'overview');
 
     await window.runCommand('Cluster Backup: Show History of an Object…');
@@ -76,14 +78,13 @@ async function overview(shoot: TakeScreenshot): Promise<void> {
 
 /** The mocks begin with a failed or unusable backup each, whose red mark would need explaining beside a green verdict. */
 async function deleteFailedBackups(sandbox: Sandbox): Promise<void> {
-  const { hosted } = JSON.parse(await runCli(sandbox, 'list', '--json')) as {
-    hosted: { cluster: string; backups: HostedBackup[] }[];
-  };
-  for (const { cluster, backups } of hosted)
-    for (const { id } of backups.filter(
-      ({ state, restore }) => state === 'failed' || typeof restore === 'string',
-    ))
-      await runCli(sandbox, 'manage', 'delete', id, '--cluster', cluster, '--yes');
+  // A listing of all clusters waits only a few seconds for each platform.
+  for (const cluster of ['dcos-mock', 'upsun-mock']) {
+    const listing = await runCli(sandbox, 'hosted', 'list', cluster, '--json');
+    for (const { id, restore } of (JSON.parse(listing) as { hosted: HostedBackup[] }).hosted)
+      if (typeof restore === 'string')
+        await runCli(sandbox, 'manage', 'delete', id, '--cluster', cluster, '--yes');
+  }
 }
 
 async function consul(shoot: TakeScreenshot): Promise<void> {
