@@ -135,7 +135,13 @@ export function hostedSheet(
   const restoreNotices = restores.map((restore, at): Notice => {
     const { tone, icon, word, reason } = hostedStateDisplay(restore, 'done');
     const facts: Fact[] = [['Time', restore.at, { as: 'time' }], ...restore.parts.map(partFact)];
-    return { tone, icon, title: `Restore ${restores.length - at}: ${word}`, text: reason, facts };
+    return {
+      tone,
+      icon,
+      title: `Restore ${restores.length - at} from this backup: ${word}`,
+      text: reason,
+      facts,
+    };
   });
   const instead = context.system?.capabilities.exports
     ? ' An export is a separate file, made from the running cluster.'

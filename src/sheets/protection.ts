@@ -8,7 +8,7 @@ import type { Notice, Row, Sheet, Table, Tone } from '../core/model/sheet';
 import { reasonsByCause } from '../core/verdict/reasonsByCause';
 import type { Verdict } from '../core/verdict/verdict';
 import { verdictHeadline, verdictReport } from '../core/verdict/verdictReport';
-import { bytesText, counted, listText, pluralOf } from '../text/figures';
+import { bytesText, counted, listText, pluralOf, truncatedListText } from '../text/figures';
 import { startedTexts } from './databases';
 import { verdictTone } from './verdict';
 
@@ -20,7 +20,7 @@ const STATES: Readonly<Record<Protection['state'], { text: string; tone: Tone }>
   leftOut: { text: 'left out', tone: 'info' },
 };
 
-/** `1 stack and 12 volumes protected; 1 folder left out`. */
+/** `1 stack and 12 volumes protected; 1 folder left out`. What is not protected is named. */
 export function protectionSummary(protection: readonly Protection[], system?: System): string {
   const titles = {
     build: 'build folder',
@@ -37,9 +37,17 @@ export function protectionSummary(protection: readonly Protection[], system?: Sy
   return states
     .flatMap((state) => {
       const ids = new Set(places.filter((one) => one.state === state).map(({ id }) => id));
-      return ids.size === 0 ? [] : `${countsByKindText([...ids], titles)} ${STATES[state].text}`;
+      if (ids.size === 0) return [];
+      const what = state === 'unprotected' ? namesText(ids) : countsByKindText([...ids], titles);
+      return `${what} ${STATES[state].text}`;
     })
     .join('; ');
+}
+
+/** An entry for the cluster stands for a part that has no ID, and would read as if nothing had a backup. */
+function namesText(ids: ReadonlySet<string>): string {
+  const named = [...ids].filter((id) => id !== CLUSTER_ID);
+  return named.length === 0 ? 'a part of the cluster' : truncatedListText(named, 3);
 }
 
 function countsByKindText(

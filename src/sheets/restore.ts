@@ -142,7 +142,8 @@ export function verdictSentences(plan: AnyPlan): Notice {
         'This restore has nothing to write. The warnings name the cause.',
       );
     }
-    if (conflict > 0) return notice('info', conflicts, 'Choose what to replace.');
+    if (conflict > 0)
+      return notice('info', conflicts, 'Choose what to replace. Then you can restore.');
     if (cannot > 0) return notice('bad', `None of the chosen objects can be ${done}`, seeList);
     if (isUndoPlan(plan) && changes.length === 0) {
       const period = plan.to.live ? 'since the backup' : 'between the backups';

@@ -129,7 +129,7 @@ describe('A person who restores single keys of Consul @repeatable', function () 
     const frame = workbench.customEditorFrame();
     await frame.getByRole('button', { name: 'Restore…' }).first().click();
     await frame.getByRole('heading', { name: 'Restore plan: prod' }).waitFor();
-    await frame.getByRole('heading', { name: 'Deleted: 1 key' }).waitFor();
+    await frame.getByRole('heading', { name: 'To delete: 1 key' }).waitFor();
     await workbench.screenshotsInThemes('consul-own-cluster');
     await frame.getByRole('button', { name: 'kv/late', exact: true }).click();
     const now = workbench.page.locator('.monaco-diff-editor .original .view-lines');

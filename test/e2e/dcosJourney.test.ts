@@ -54,7 +54,7 @@ describe('A person with DC/OS Enterprise @repeatable', function () {
       .getByText('no space left on device')
       .waitFor();
     await (await workbench.row(VIEW, /^weekly/)).click();
-    await page.getByText('Restore 1: done').waitFor();
+    await page.getByText('Restore 1 from this backup: done').waitFor();
     await workbench.assertFirstWordsVisible(VIEW);
     assert.match(await workbench.tooltip(prod, 'DC/OS Enterprise'), /version 2\.1\.0/);
   });

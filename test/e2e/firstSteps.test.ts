@@ -222,7 +222,7 @@ describe('A new user with a Consul cluster @repeatable', function () {
     );
     await workbench.screenshotsInThemes('first-backup-with-copy');
     await workbench.expand('Activity', /^Back up copied/);
-    await workbench.row('Activity', /^Copy copied.*done/);
+    await workbench.row('Activity', /^Copy backups of copied.*done/);
     await workbench.hideNotifications();
     await configure(prodWith({}));
     await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });

@@ -148,7 +148,7 @@ describe('A person with the packaged extension @repeatable', function () {
     await workbench.runCommand('Cluster Backup: Restore a Backup (Rollback)…');
     await workbench.pick('before-upgrade');
     await seeOnPage('Restore plan: prod');
-    await page().getByRole('heading', { name: 'Deleted: 1 key' }).waitFor();
+    await page().getByRole('heading', { name: 'To delete: 1 key' }).waitFor();
     await page()
       .getByRole('heading', { name: /^Replaces everything in "prod": changes since .* are lost/ })
       .waitFor();
@@ -161,7 +161,7 @@ describe('A person with the packaged extension @repeatable', function () {
 
     await consul.request('PUT', '/v1/kv/later', { body: 'written after the plan' });
     await workbench.answerDialog('Restore prod');
-    await page().getByRole('heading', { name: 'Deleted: 2 keys' }).waitFor();
+    await page().getByRole('heading', { name: 'To delete: 2 keys' }).waitFor();
     assert.equal(await readKey('later'), 'written after the plan');
     await workbench.screenshotsInThemes('main-new-plan');
 
@@ -180,9 +180,9 @@ describe('A person with the packaged extension @repeatable', function () {
   it('has the result and the plan again after a reload, and reverts the restore', async () => {
     await workbench.reload();
     await page().getByRole('button', { name: 'Revert Restore…' }).click();
-    await page().getByRole('heading', { name: 'Created: 3 keys' }).waitFor();
+    await page().getByRole('heading', { name: 'To create: 3 keys' }).waitFor();
     await workbench.reload();
-    await page().getByRole('heading', { name: 'Created: 3 keys' }).waitFor();
+    await page().getByRole('heading', { name: 'To create: 3 keys' }).waitFor();
     await page().getByRole('button', { name: 'Restore…', exact: true }).click();
     await workbench.answerDialog('Restore prod');
     await page().getByRole('heading', { name: 'Restored', exact: true }).waitFor();

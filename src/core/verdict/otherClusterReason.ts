@@ -22,7 +22,7 @@ export function replacedReason(id: string, cluster: string) {
   return {
     code: 'clusterReplaced',
     label: 'backups are of another cluster',
-    text: 'The cluster at this address is a different one, or was set up again. It has no backup of its own.',
+    text: 'The cluster at this address is a different one, or was set up again. The newest backup is of the earlier cluster.',
     ...fixedBy(next, restore, 'backUp', 'openConfiguration'),
   } as const;
 }

@@ -38,7 +38,7 @@ const ROUTINE_FACTS = new Set([
 ]);
 
 /** A tooltip has these facts, and those that a row can show. */
-const TOOLTIP_FACTS = new Set([FACT.mode, FACT.kept, FACT.rehearsal, FACT.stored]);
+const TOOLTIP_FACTS = new Set([FACT.mode, FACT.rehearsal, FACT.stored]);
 
 const PADLOCK = {
   tone: 'info',
@@ -152,9 +152,9 @@ export function backupTreeRow(
         backup.safety && time,
         backup.undated && !backup.busy && 'age not known',
         ...rowFacts({ facts: special }, now),
-        isNewestRestorable && NEWEST_RESTORABLE,
         !backup.safety && time,
         !backup.safety && changes && shortChangesText(changes),
+        isNewestRestorable && NEWEST_RESTORABLE,
         row.lastWord,
       ],
     },
@@ -173,7 +173,10 @@ export function backupTreeRow(
     ...look,
     notices: [look.icon === PADLOCK.icon && PADLOCK],
     verdict: sheet.verdict,
-    facts: [...facts.flatMap(tooltipFact), ['Copies', isStored(backup) && copiesText(backup)]],
+    facts: [
+      ...facts.flatMap(tooltipFact),
+      ['Copies in other locations', isStored(backup) && copiesText(backup)],
+    ],
   };
 }
 
@@ -181,6 +184,7 @@ function tooltipFact([name, value, { row, detail, as }]: ReturnType<
   typeof factsWithValues
 >[number]): Fact[] {
   if (name === FACT.encryption) return [[name, value]];
+  if (name === FACT.kept) return [['Why it is not deleted', value, { detail }]];
   if (!row && !TOOLTIP_FACTS.has(name)) return [];
   return [[name, value, { detail, ...(as && { as }) }]];
 }

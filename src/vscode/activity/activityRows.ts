@@ -14,7 +14,7 @@ const TITLES: Record<Activity['kind'], string> = {
   recover: 'Recover',
   fetch: 'Download a backup of',
   retention: 'Set retention of',
-  copy: 'Copy',
+  copy: 'Copy backups of',
   rehearse: 'Rehearse',
   prune: 'Prune',
 };

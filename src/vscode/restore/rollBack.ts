@@ -8,7 +8,7 @@ import { restoreBackup } from './restoreBackup';
 
 const rolledBackKinds: KindsOf = ({ contents }) => contents?.rollsBack ?? [];
 
-/** *Roll Back to a Backup…*: asks for a backup, and shows the plan that makes a stack or project what it was in that backup. */
+/** Asks for a backup, and shows the plan that makes a stack or project what it was in that backup. */
 export async function rollBack(
   services: Services,
   argument?: ClusterArgument & { item?: ContentsItem },

@@ -30,6 +30,10 @@ const HINTS: Readonly<Record<string, string>> = {
   [commands.allowRelay]: PERMISSIONS.relay.effect,
   [commands.dumpDatabases]:
     'Makes backups use the programs of each database, because files that are copied while it writes may be unusable.',
+  [commands.chooseFolders]: 'Selects which of the folders that containers mount are backed up.',
+  [commands.pruneCluster]:
+    'Lists the backups that retention no longer keeps, and deletes them if you confirm.',
+  [commands.removeLocation]: 'Stops copying backups to a location. The copies there are kept.',
   [commands.removeCluster]:
     'Stops making backups of this cluster. The cluster itself is not changed, and its backups are kept.',
   [commands.saveRecoverySheet]:

@@ -207,7 +207,10 @@ function backupFolderRow({ config, definition, server }: ClusterEntry): SettingR
   return {
     name: 'Backup folder',
     value: withServer(config.backupFolder, { server }),
-    details: [hasOnlyExports && 'Exports are stored here. The backups stay on the platform.'],
+    details: [
+      hasOnlyExports &&
+        'Exports are stored here: separate files that Cluster Backup makes. The backups stay on the platform.',
+    ],
     buttons: [[hasOnlyExports ? 'Move Exports…' : 'Move Backups…', commands.moveBackups]],
   };
 }

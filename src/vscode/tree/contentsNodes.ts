@@ -133,7 +133,12 @@ export function itemNode(
     isPath && `in ${posix.dirname(name)}`,
   ]);
   const kindTitle = item.kindTitle ?? kindText(contents?.kindTitles?.[kind] ?? kind);
-  const subtitle = [kindTitle, ...words].join(', ');
+  // A row may name its kind, which the tooltip begins with.
+  const details = words.flatMap((word) => word.split(', '));
+  const subtitle = [
+    kindTitle,
+    ...details.filter((one) => one !== kindTitle.split(' ').at(-1)),
+  ].join(', ');
   const notices = [reason && { tone, title: reason.text }];
   const spoken = `${kindTitle} ${title}`;
   return {

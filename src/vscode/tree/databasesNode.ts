@@ -54,7 +54,7 @@ export function databasesNode(entry: ClusterEntry, store?: TablesStore): SheetNo
       sheet: (now) => ({
         title: 'Databases',
         icon: 'database',
-        words: [`as of ${timeOf(newest, now)}`],
+        words: [`in the backup of ${timeOf(newest, now)}`],
       }),
       children: () => savedDatabases(entry.backups).map(rowOf),
     },

@@ -79,7 +79,7 @@ function missingRows(entry: ClusterEntry, backup: StoredBackup, id: string, stat
   return applicableEntries([
     ...rows,
     isComparing ? comparing : rows.length === 0 && nothingMissingRow(entry, backup, id, losses),
-    hasData && noteNode(id, 'info', 'Single files and table rows are not checked'),
+    hasData && noteNode(id, 'info', 'Not checked: single files and table rows'),
   ]);
 }
 

@@ -41,7 +41,7 @@ const STYLE_NAMES: Partial<Record<MarkStyle, string>> = {
   good: 'Restorable backup',
   info: 'Only its copy is left',
   open: 'Not verified',
-  minor: 'Made before a restore, or only a part of the cluster',
+  minor: 'Made before a restore, or of only a part or another environment',
   warning: 'Has a problem',
   bad: 'Damaged, missing or failed',
 };

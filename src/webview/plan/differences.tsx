@@ -37,7 +37,7 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
       <li key={change} class="item">
         <Icon name={icon} class={tone} />
         <div>
-          <h3>{withUnbrokenCounts(`${hasStopped ? `To ${verb}` : word}: ${text}`)}</h3>
+          <h3>{withUnbrokenCounts(`${isDone ? word : `To ${verb}`}: ${text}`)}</h3>
           {list(paths.slice(0, first))}
           {total > first && (
             <details>

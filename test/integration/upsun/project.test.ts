@@ -48,7 +48,7 @@ describe('Upsun: the adapter for a project', function () {
     assert.equal(item('qa')?.state, 'idle');
     assert.match(
       item('qa')?.description ?? '',
-      /no restorable backup · does not count for the verdict/,
+      /no restorable backup · not in the cluster’s status/,
     );
     assert.equal(item('feature/old-idea')?.state, 'idle');
     assert.ok(item('feature/old-idea')?.facts.some(([, value]) => /First activate it/.test(value)));

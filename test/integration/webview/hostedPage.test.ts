@@ -54,7 +54,7 @@ describe('The page of a backup on a platform, in a browser @repeatable', functio
     for (const known of [
       'Failed',
       'no leader',
-      'Restore 1: done',
+      'Restore 1 from this backup: done',
       'automated',
       '4,096 bytes',
       '2.1',

@@ -7,13 +7,14 @@ describe('The summary of what is protected', () => {
     const kept = ['cluster', 'stack/shop', 'volume/a/db', 'volume/a/files'];
     const summary = protectionSummary([
       ...['folder/a/srv', 'folder/a/srv'].map((id) => ({ id, state: 'unprotected' as const })),
+      { id: 'cluster', state: 'unprotected' },
       ...kept.map((id) => ({ id, state: 'protected' as const })),
       { id: 'volume/a/cache', state: 'leftOut' },
       { id: 'excludeVolumes/typo', state: 'leftOut', cause: 'unusedExclusion' },
     ]);
     assert.equal(
       summary,
-      '1 folder not protected; 1 stack and 2 volumes protected; 1 volume left out',
+      'folder/a/srv not protected; 1 stack and 2 volumes protected; 1 volume left out',
     );
   });
 

@@ -65,7 +65,7 @@ describe('The list of a cluster’s backups in the editor @repeatable', () => {
     await writeManifest({ ...(await write(0, 'before-restore')), origin: { kind: 'safety' } });
     await configure(services, { clusters: { prod } });
     assert.match(clusterRow().accessibilityInformation?.label ?? '', /Restorable · 2 hours old/);
-    assert.match(rows(), /^Safety backup \| \d+ \w+ .*\nnightly \| default for restores · /m);
+    assert.match(rows(), /^Safety backup \| \d+ \w+ .*\nnightly \| .* · default for restores/m);
   });
 
   it('tells backups of one minute apart, and ends with what is left to set up', async () => {
@@ -83,7 +83,7 @@ describe('The list of a cluster’s backups in the editor @repeatable', () => {
     const { id } = await write(30, 'old', 'second');
     await configure(services, { copies: ['./second'], clusters: { prod } });
     await until('the copy', () => services.store.findBackup(THIS_MACHINE, id));
-    assert.match(rows(), /^new \| default for restores · .*\nold \| .*only a copy/m);
+    assert.match(rows(), /^new \| .* · default for restores.*\nold \| .*only a copy/m);
   });
 
   it('shows the backup folder while a location can’t be read, and lists it again on a retry', async () => {

@@ -150,7 +150,7 @@ describe('A UCP or MKE cluster in the editor @repeatable', function () {
         ['nightly.tar', 'Failed: broken.tar'],
       );
       const [good, bad] = items;
-      assert.match(String(good?.description), /^on the managers · default for restores · \d/);
+      assert.match(String(good?.description), /^on the managers · \d.* · default for restores/);
       assert.equal(good?.contextValue, 'backup+fetch+platform+restorable+unpinned');
       assert.equal(bad?.contextValue, 'backup+platform');
       assert.match((bad.tooltip as vscode.MarkdownString).value, /no space left on device/);

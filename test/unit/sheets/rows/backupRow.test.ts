@@ -21,7 +21,7 @@ describe('The row of a backup', () => {
     assert.equal(rowText({}, { changes }), `${time} | 1 object removed, 1 added, 2 changed`);
     assert.equal(
       rowText({ label: 'friday', pin: true }, { changes, isNewestRestorable: true }),
-      `friday | pinned | default for restores | ${time} | 1 object removed, 1 added, 2 changed`,
+      `friday | pinned | ${time} | 1 object removed, 1 added, 2 changed | default for restores`,
     );
   });
 

@@ -148,7 +148,7 @@ describe('Backups on a platform', () => {
     const listing = { asking: false, backups, groups, mainGroup: { id: 'main' } };
     assert.deepEqual(children(listing, sampleEntry('upsun')).map(textsOf), [
       ['main', '1 backup', '2 hours ago'],
-      ['a', 'no backup', 'does not count for the verdict'],
+      ['a', 'no backup', 'not in the cluster’s status'],
     ]);
   });
 

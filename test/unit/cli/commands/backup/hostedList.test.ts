@@ -197,7 +197,7 @@ describe('hosted list and hosted show', () => {
       /^Covers +One environment\.$/m,
       /^Commit +abc$/m,
       /^marathon +failed; no room$/m,
-      /^Restore 1: being restored\n +Time +2026-11-21 11:00:00Z \(1 hour ago\)$/m,
+      /^Restore 1 from this backup: being restored\n +Time +2026-11-21 11:00:00Z \(1 hour ago\)$/m,
       /^ +marathon +STATUS_ODD$/m,
     ]) {
       assert.match(out, line);
