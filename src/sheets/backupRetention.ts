@@ -21,6 +21,9 @@ const GUARD_ENDS: Readonly<Record<string, string>> = {
   lastOfPlace: 'at least while it is the last backup with data that is gone',
 };
 
+const PLATFORM_IGNORES_PIN =
+  'The pin only stops Cluster Backup from deleting or replacing this backup. The platform ignores the pin, and can still delete it.';
+
 interface Cluster {
   policy: ClusterConfig['policy'];
   backups: readonly PolicyBackup[];
@@ -50,7 +53,12 @@ export function retentionSection(
       backup.copyOnly === undefined &&
         (backup.pinned
           ? { id: 'unpin', title: 'Unpin', icon: 'pinned' }
-          : { id: 'pin', title: 'Pin', icon: 'pin' }),
+          : {
+              id: 'pin',
+              title: 'Pin',
+              icon: 'pin',
+              hint: backup.hosted ? PLATFORM_IGNORES_PIN : 'Keeps this backup until you unpin it.',
+            }),
       { id: 'editPolicy', title: 'Edit Retention…', icon: 'calendar' },
     ],
   };
@@ -107,13 +115,13 @@ function conditionText(
     backup.pinned &&
     (backup.expires ?? backup.pushedOutAfter ?? backup.isLimitUnknown) !== undefined
   )
-    return 'The pin only stops Cluster Backup from deleting or replacing this backup. The platform ignores the pin, and can still delete it.';
+    return PLATFORM_IGNORES_PIN;
   if (decision?.staysBecause)
     return `For now, the policy does not delete it: ${decision.staysBecause}.`;
   if (decision?.endsAt === undefined || decision.endsAt > (backup.expires ?? Infinity))
     return undefined;
   return newestRestorable(cluster.backups, cluster, now)?.id === backup.id
-    ? 'It stays longer if it is still the newest good backup.'
+    ? 'It stays longer if it is still the newest restorable backup.'
     : 'The first backup or prune after that deletes it.';
 }
 

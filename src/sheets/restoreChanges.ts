@@ -333,7 +333,11 @@ export const CONFLICT_POLICY_OPTIONS = [
   { value: 'skip', label: 'Skip', detail: 'keep the existing object' },
   { value: 'replace', label: 'Replace', detail: 'overwrite it with the version from the backup' },
   { value: 'add', label: 'Add Missing', detail: 'add what the table lacks, and keep the rest' },
-  { value: 'rename', label: 'Rename', detail: 'restore it under a new name' },
+  {
+    value: 'rename',
+    label: 'Rename',
+    detail: 'restore it as a copy with a new name, and keep the existing one',
+  },
 ] as const;
 
 /** Returns the policies that a plan supports, and the one that applies to objects without a policy of their own. */

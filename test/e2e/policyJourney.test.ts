@@ -230,7 +230,7 @@ describe('A person with a policy @repeatable', function () {
     await other.close();
 
     await workbench.runCommand('Cluster Backup: Open Cluster at a Time…');
-    await workbench.pick(/newest/i);
+    await workbench.pick(/default for restores/);
     const reloaded = window.waitForEvent('load');
     await workbench.answerDialog('Reload This Window');
     await reloaded;

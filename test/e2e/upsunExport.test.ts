@@ -197,7 +197,10 @@ describe('A person whose Upsun project is deleted @repeatable', function () {
     assert.match(await workbench.dialogText(), /successor/);
     await workbench.screenshot('upsun-export-dialog');
     await workbench.answerDialog('Restore successor');
-    await page().getByRole('heading', { name: 'Restored', exact: true }).waitFor();
+    await page().getByRole('heading', { name: 'Not restored completely' }).waitFor();
+    await page()
+      .getByText(/The export lacks .*service\/search/)
+      .waitFor();
     assert.deepEqual(await dataOf(successor), exported);
   });
 });

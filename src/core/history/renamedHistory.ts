@@ -7,7 +7,7 @@ import { ObjectHistory, versionsOf, type ObjectVersion } from './objectHistory';
 
 export interface PathHistory {
   versions: ObjectVersion[];
-  /** The times of the backups that cover the object. */
+  /** The times of the backups that have the object, or would have it if it had existed. */
   covering: string[];
   /** By the IDs of the backups in which its node has another name, or another node has read its share. */
   otherPaths?: Record<string, string>;
@@ -28,15 +28,17 @@ export function historyAcrossRenames(
   }));
   const inShares = named.map((backup) => findShare(backup.path, sharesIn(backup)));
   const newest = inShares.findLast((found) => found !== undefined);
+  const isSavedIn = (at: number) => ownSpans.some(({ first, last }) => first <= at && at <= last);
   const backups = named.map((backup, at) => {
     const found = inShares[at] ?? newest;
-    const isSavedHere = ownSpans.some(({ first, last }) => first <= at && at <= last);
-    if (found === undefined || isSavedHere) return backup;
+    if (found === undefined || isSavedIn(at)) return backup;
     const share = inShares[at]?.share ?? counterpartOf(found.share, sharesIn(backup));
     return share ? { ...backup, path: share[0] + found.rest } : backup;
   });
   const covering = backups
-    .filter((backup) => !backup.undated && isCovered(backup.coverage, backup.path))
+    .filter(
+      (backup, at) => !backup.undated && (isSavedIn(at) || isCovered(backup.coverage, backup.path)),
+    )
     .map(({ created }) => created);
   const renamed = backups.filter((backup) => backup.path !== path);
   if (renamed.length === 0) return { versions: versionsOf(backups, path, ownSpans), covering };

@@ -59,5 +59,11 @@ export function browseAction(name: string, folder: string): Action {
 }
 
 export function restoreOnlyAction(name: string, selector: string): Action {
-  return { id: 'restoreOnly', on: selector, icon: 'history', title: `Restore Only ${name}…` };
+  return {
+    id: 'restoreOnly',
+    on: selector,
+    icon: 'history',
+    title: `Restore Only ${name}…`,
+    hint: 'Plans to bring back what is missing. Nothing is replaced until you confirm it in the plan.',
+  };
 }

@@ -31,6 +31,7 @@ const HINTS: Readonly<Record<string, string>> = {
   [commands.dumpDatabases]:
     'Makes backups use the programs of each database, because files that are copied while it writes may be unusable.',
   [commands.chooseFolders]: 'Selects which of the folders that containers mount are backed up.',
+  [commands.encryptBackups]: 'Encrypts future backups, and offers to encrypt the existing ones.',
   [commands.pruneCluster]:
     'Lists the backups that retention no longer keeps, and deletes them if you confirm.',
   [commands.removeLocation]: 'Stops copying backups to a location. The copies there are kept.',

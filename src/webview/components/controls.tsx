@@ -31,13 +31,13 @@ export function Button({ id, on, title, icon, hint, label, primary, busy, ...res
   );
 }
 
-export function IconButton({ icon = 'play', title, disabled, onClick }: ButtonProps) {
+export function IconButton({ icon = 'play', title, hint, disabled, onClick }: ButtonProps) {
   return (
     <button
       type="button"
       class="icon-button"
       aria-label={title}
-      title={title}
+      title={hint === undefined ? title : `${title}\n${hint}`}
       disabled={disabled}
       onClick={onClick}
     >

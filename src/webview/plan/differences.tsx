@@ -52,7 +52,10 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
       </li>
     );
   });
-  const uncounted = shown.differences === undefined ? ' The objects could not be compared.' : '';
+  const uncounted =
+    shown.differences === undefined
+      ? ' There is no preview of single objects for this restore.'
+      : '';
   // The banner of a possible restore says what it costs.
   const cost = plan.possible ? '' : 'A restore would delete all changes since the backup.';
   const lead = isDone

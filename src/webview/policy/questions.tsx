@@ -67,7 +67,7 @@ export function ManualQuestion({ shown, subject, draft, onChange, effectAt }: Qu
         {value === 'count'
           ? 'Only a prune of the backup folder applies this number.'
           : value !== 'all' &&
-            'Older ones are deleted when you save, and after each backup. The newest good backup and pinned ones stay.'}{' '}
+            'Older ones are deleted when you save, and after each backup. The newest restorable backup and pinned ones stay.'}{' '}
         {platformLimitText(shown)}
       </p>
       {effectAt('manual')}

@@ -183,7 +183,7 @@ describe('Upsun: a restore', function () {
     const reason = async () =>
       (await plan(manual('main'), { target: 'staging' }, true)).noSafetyBackup ?? '';
     limit('staging', 1);
-    assert.match(await reason(), /would replace the newest good backup/);
+    assert.match(await reason(), /would replace the newest restorable backup/);
     limit('staging', 2);
     const here = await site.cluster();
     const otherMachine = { ...here, backupFolder: `${here.backupFolder}-other` };

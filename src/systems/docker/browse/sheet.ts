@@ -212,14 +212,18 @@ function manifestFacts(manifest: SwarmManifest, readLiveCount: number | undefine
     ['Only', only?.map(({ kind, name }) => `${kind} ${name}`).join(', ')],
     ['Engine', `${engine.name}, ${engine.version}`, { detail: `API ${engine.apiVersion}` }],
     ['Swarm', swarm?.id, { as: 'code', detail: size }],
-    ['Swarm state', swarm && swarmStateText(manifest), { detail: swarm && RAFT_USE }],
+    [
+      'Swarm state',
+      swarm && swarmStateText(manifest),
+      { detail: swarm && !raft ? WITHOUT_RAFT : undefined },
+    ],
     ['Autolock', swarm?.autolock && 'on'],
     ['Raft state', raft && `of ${raft.node}, ${raft.taken}`, { detail: locked }],
   ];
 }
 
-const RAFT_USE =
-  'The Raft state is needed only to keep the swarm’s ID, its certificates, and secrets whose values are not stored';
+const WITHOUT_RAFT =
+  'The Raft state is not in this backup. It is needed only to keep the swarm’s ID, its certificates, and secrets whose values are not stored';
 
 function swarmStateText({ parts, only, raft }: SwarmManifest): string {
   if (raft !== undefined) return 'Protected, with the Raft state';

@@ -7,7 +7,13 @@ export function stackRestoreActions(name: string, only: SwarmManifest['only']): 
   const on = `stack:${name}`;
   const isWhole = only?.some((chosen) => chosen.kind === 'stack' && chosen.name === name) ?? true;
   return applicableEntries([
-    isWhole && { id: 'rollBack', on, icon: 'discard', title: `Roll Back ${name}…` },
+    isWhole && {
+      id: 'rollBack',
+      on,
+      icon: 'discard',
+      title: `Roll Back ${name}…`,
+      hint: 'Plans to replace its services and data with those of this backup, and to delete what was added since.',
+    },
     restoreOnlyAction(name, on),
   ]);
 }

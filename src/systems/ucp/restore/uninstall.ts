@@ -49,7 +49,7 @@ function networkPluginQuestion(version: string, { answers }: Facts): ListedQuest
       title: 'Network plug-in of Kubernetes, with files in /etc/cni on each node',
       value: answers['networkPlugin'] ?? 'vendor',
       options: [
-        { value: 'vendor', label: 'Installed by MKE: delete its files' },
+        { value: 'vendor', label: 'Installed by MKE, as by default: delete its files' },
         { value: 'own', label: 'Your own (--unmanaged-cni): keep its files' },
       ],
     },
@@ -86,7 +86,7 @@ export function installedLine(facts: Facts): PlanLine {
     return warning(
       'ucp.uninstall',
       `${name} is uninstalled before the restore`,
-      `${UNINSTALL_EFFECTS} If this takes over ${uninstallLimit} seconds, nothing is restored.`,
+      `${UNINSTALL_EFFECTS} If this takes over ${uninstallLimit} seconds, it stops with a partly uninstalled cluster, and you have to restore again.`,
       {
         destructive: true,
         step: { verb: 'Uninstall', subject: name },

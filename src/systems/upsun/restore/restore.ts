@@ -223,7 +223,7 @@ async function planSafetyBackup(
   const needed = atRisk.find(isProtected);
   const [loss] = applicableEntries([
     isAtRisk(backup) && 'the backup that you want to restore',
-    isAtRisk(marks.good(backups, id)[0]) && 'the newest good backup',
+    isAtRisk(marks.good(backups, id)[0]) && 'the newest restorable backup',
     needed && (needed.pinned ? 'a pinned backup' : 'a backup that an unfinished restore needs'),
   ]);
   if (loss !== undefined) {

@@ -46,7 +46,7 @@ describe('Upsun: the backup that a new one evicts', () => {
         ({ id }) => id,
       );
     assert.deepEqual(evicted(backup('b', 2), backup('c', 3)), ['b']);
-    // The newest good backup must stay until the new one exists.
+    // The newest restorable backup must stay until the new one exists.
     assert.deepEqual(evicted(backup('c', 3)), ['a']);
   });
 
