@@ -258,7 +258,7 @@ export function planSections(state: PlanState, isOver: boolean) {
       ['Safety backup', shown.outcome?.safetyBackup, { as: 'code' }],
       ['Safety backup of the deleted data', shown.outcome?.dataBackup, { as: 'code' }],
       ['Duration', shown.outcome?.duration],
-      ['Codes for scripts', codesOf(plan), { as: 'code' }],
+      ['Message IDs for scripts', codesOf(plan), { as: 'code' }],
     ],
   } satisfies Record<string, Section | Fact[]>;
 }

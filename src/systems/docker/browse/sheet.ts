@@ -223,7 +223,7 @@ function manifestFacts(manifest: SwarmManifest, readLiveCount: number | undefine
 }
 
 const WITHOUT_RAFT =
-  'The Raft state is not in this backup. It is needed only to keep the swarm’s ID, its certificates, and secrets whose values are not stored';
+  'The Raft state is not in this backup. A new swarm gets another ID and certificates, and lacks the secrets whose values are not stored';
 
 function swarmStateText({ parts, only, raft }: SwarmManifest): string {
   if (raft !== undefined) return 'Protected, with the Raft state';

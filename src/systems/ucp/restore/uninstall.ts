@@ -86,7 +86,7 @@ export function installedLine(facts: Facts): PlanLine {
     return warning(
       'ucp.uninstall',
       `${name} is uninstalled before the restore`,
-      `${UNINSTALL_EFFECTS} If this takes over ${uninstallLimit} seconds, it stops with a partly uninstalled cluster, and you have to restore again.`,
+      `${UNINSTALL_EFFECTS} If uninstalling takes over ${uninstallLimit} seconds, it stops with a partly uninstalled cluster, and you have to restore again.`,
       {
         destructive: true,
         step: { verb: 'Uninstall', subject: name },
