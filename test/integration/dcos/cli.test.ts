@@ -133,7 +133,10 @@ describe('The command line against the mock of DC/OS', function () {
     assert.match(again.out, /Restored "prod" from good-day\./);
     assert.equal(count(CREATE), 2);
     const { out } = await call(['hosted', 'show', 'prod', id]);
-    assert.match(out, /^Restore \d+: done.*\n +Time +\d{4}-\d\d-\d\d .* (ago|\(just now)\)$/m);
+    assert.match(
+      out,
+      /^Restore \d+ from this backup: done.*\n +Time +\d{4}-\d\d-\d\d .* (ago|\(just now)\)$/m,
+    );
   });
 
   it('deletes only the confirmed backup', async () => {
