@@ -272,7 +272,12 @@ describe('A person with a Docker swarm @repeatable', function () {
       ...['--label', 'com.docker.stack.namespace=shop', 'shell:1', 'sleep', '100000'],
     );
     const backup = workbench.quickPickItem('before-change');
-    await workbench.contextMenu(VIEW, /^shop(?!_)/, 'Roll Back to a Backup (Replace Services and Data)…', backup);
+    await workbench.contextMenu(
+      VIEW,
+      /^shop(?!_)/,
+      'Roll Back to a Backup (Replace Services and Data)…',
+      backup,
+    );
     assert.match((await workbench.quickPickItems()).at(-1) ?? '', /before-change/);
     await workbench.screenshotsInThemes('roll-back-backups');
     await workbench.pick('before-change');
