@@ -199,6 +199,7 @@ describe('A person whose Upsun project is deleted @repeatable', function () {
     await workbench.answerDialog('Restore successor');
     await page().getByRole('heading', { name: 'Not restored completely' }).waitFor();
     await page()
+      .getByRole('region', { name: 'Not restored completely' })
       .getByText(/The export lacks .*service\/search/)
       .waitFor();
     assert.deepEqual(await dataOf(successor), exported);

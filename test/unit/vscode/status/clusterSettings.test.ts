@@ -115,7 +115,7 @@ describe('The page of a cluster', () => {
     const entry = { ...sampleEntry('upsun'), dependsOnPlatform: true };
     const cluster = { entry, state: clusterState(entry, { verdict }), mainGroup: 'main' };
     const [row] = settingRows(cluster, now);
-    assert.match(applicableEntries(row?.details).join(), /verdict .* only about main\./);
+    assert.match(applicableEntries(row?.details).join(), /status .* only about main\./);
     const headline = clusterPage(cluster, now).sheet.verdict?.title;
     assert.equal(headline, 'Restorable from the backup made just now.');
   });
