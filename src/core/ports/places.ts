@@ -124,9 +124,9 @@ export interface DataSite {
 /**
  * Watches the started programs for a while, and returns whether each works.
  *
- * @param answered the caller adds to it, during the call, each database server that has answered a query. Its program needs no further watch
+ * @param answered resolves with the database servers, if they answer a query during the call. Their programs need no further watch
  */
-export type AskPrograms = (answered: ReadonlySet<string>) => Promise<ProgramAnswer[]>;
+export type AskPrograms = (answered?: Promise<readonly string[]>) => Promise<ProgramAnswer[]>;
 
 /** Lets a safety backup read ahead while the programs still run. */
 export interface Standstill {

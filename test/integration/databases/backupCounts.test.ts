@@ -46,6 +46,15 @@ describe('The backup of a small project with PostgreSQL', () => {
     assert.equal(await leftoverIds(at.machine.engine), '');
   });
 
+  it('tries the helper of a restore while it reads', async () => {
+    const requests: string[] = [];
+    relay.onRequest = (request) => Promise.resolve(void requests.push(request));
+    await at.backUp();
+    const lastOf = (pattern: RegExp) => requests.findLastIndex((request) => pattern.test(request));
+    const lastStart = lastOf(/\/containers\/\w+\/start/);
+    assert.ok(lastStart >= 0 && lastStart < lastOf(/\/volumes\/shop_files/), requests.join('\n'));
+  });
+
   it('looks again at uploads that a program may be writing', async () => {
     await dateUploads(3600);
     assert.equal((await countRequests(() => at.backUp())).volumeReads, 4);

@@ -31,8 +31,8 @@ type Answers = Record<string, ServerAnswer>;
 /** The watch of the started programs, during which the servers are asked. */
 export interface ProgramWatch {
   ended: Promise<unknown>;
-  /** As in `AskPrograms`. */
-  answered: Set<string>;
+  /** Resolves `answered` of `AskPrograms`. */
+  onAnswered: (servers: readonly string[]) => void;
 }
 
 /**
@@ -106,7 +106,7 @@ function placesRestoredFirst(changes: readonly PlannedChange[]): string[] {
 async function earlyAnswers(
   deps: ClusterDependencies,
   servers: TablesByServer,
-  { ended, answered }: ProgramWatch,
+  { ended, onAnswered }: ProgramWatch,
   context: RunContext,
 ): Promise<Answers | undefined> {
   // A replica or an archive can fail after the first answer.
@@ -124,7 +124,7 @@ async function earlyAnswers(
     const answers = judgeLogins(await deps.adapter.askDatabases(servers, folders, quiet), servers);
     if (ids.some((id) => answers[id]?.isIndirect)) return undefined;
     if (ids.every((id) => answers[id]?.state === 'yes')) {
-      for (const id of ids) answered.add(id);
+      onAnswered(ids);
       return answers;
     }
     const pause = sleep(pollPauseMs(performance.now() - began, MAX_POLL_MS), false, { signal });

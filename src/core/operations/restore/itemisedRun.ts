@@ -167,21 +167,25 @@ export class ItemisedRun {
     askPrograms: AskPrograms,
   ): Promise<Written> {
     const { askDatabases } = this.checked;
-    // `askDatabases` adds each server that answers to this set, and `askPrograms` reads it.
-    const answered = new Set<string>();
-    const watching = askPrograms(answered).catch((error: unknown) => {
+    const answered = Promise.withResolvers<readonly string[]>();
+    const early: string[] = [];
+    const onAnswered = (servers: readonly string[]) => {
+      early.push(...servers);
+      answered.resolve(servers);
+    };
+    const watching = askPrograms(answered.promise).catch((error: unknown) => {
       throw interruptedError(error, result.changes ?? [], this.safety?.hint);
     });
     const [programs, databases] = await awaitAll([
       watching,
-      askDatabases({ ended: watching, answered }),
+      askDatabases({ ended: watching, onAnswered }),
     ]);
     this.programs.push(...programs);
 
     const failing = programs.filter(({ works }) => works === 'no');
     const problems = new Map(failing.map(({ id, text }) => [id, text]));
     // A failing program may be a database server that crashed after its answer.
-    const mustAskAgain = answered.size > 0 && failing.length > 0;
+    const mustAskAgain = early.length > 0 && failing.length > 0;
     return {
       result: withProblems(result, problems),
       databases: mustAskAgain ? await askDatabases() : databases,

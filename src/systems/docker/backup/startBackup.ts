@@ -1,3 +1,4 @@
+import { awaitAll } from '../../../core/util/concurrent';
 import { defined } from '../../../core/util/defined';
 import {
   type ClusterBackupError,
@@ -122,14 +123,12 @@ function streamBackup(
           : undefined;
       if (stop === undefined) await writeHead(archive, plan, { ...plan, secrets });
       if (stop || plan.raft || plan.groups.length + dumps.length + images.length > 0) {
-        const { failed, live, keyFiles } = await writeContents(
-          connections,
-          plan,
-          archive,
-          run,
-          (text) => notes.push(text),
-          { stop, databases },
-        );
+        const note = (text: string) => notes.push(text);
+        const [{ failed, live, keyFiles }, gaps] = await awaitAll([
+          writeContents(connections, plan, archive, run, note, { stop, databases }),
+          purpose ? [] : findHelperGaps(connections, plan, run),
+        ]);
+        helperGaps = gaps;
         if (encryption?.kind === 'none' && keyFiles.length > 0) notes.push(keyFilesNote(keyFiles));
         readLive = live;
         incomplete.push(...failed.keys());
@@ -140,7 +139,6 @@ function streamBackup(
         if (reason !== undefined && isLost && isEmptyBackup(plan.definitions, [], undefined))
           throw purpose === 'safety' ? safetyBackupError(reason) : reason;
       }
-      if (!purpose) helperGaps = await findHelperGaps(connections, plan, run);
       const outcomes = databases?.outcomes(readLive) ?? [];
       const { missing, warnings } = streamFailures(outcomes);
       for (const [id, { message }] of missing) lose(id, message);
@@ -178,6 +176,8 @@ function streamBackup(
     async inventory(read) {
       const found = await databases?.inventory(readLive, incomplete, context);
       const inventory = await inventoryOf(connections, plan, read, context, found);
+      // The helpers are removed while the backup is saved. Repositories may still need theirs.
+      if (!purpose && plan.incremental === undefined) connections.dismissHelpers();
       return {
         ...inventory,
         isUnread: addDatabases(inventory.stored, databases?.outcomes(readLive) ?? []),

@@ -124,9 +124,9 @@ async function copyToArchive(writing: Writing, context: RunContext): Promise<voi
       engine,
       places.filter((place) => engineOf(place) === engine),
     );
-  await awaitAll(plan.withAttributes.map(findAttributesOn));
+  const preparing = stop && reader.prepare(places, engineOf);
+  await awaitAll([preparing, ...plan.withAttributes.map(findAttributesOn)]);
   if (stop !== undefined) {
-    await reader.prepare(places, engineOf);
     await stop.begin();
     await stop.writeHead();
   }

@@ -58,6 +58,7 @@ export class HelperContainers {
   readonly #plainVolumes = new Set<string>();
   /** The kept containers that no step is using, by their mounts. */
   readonly #idle = new Map<string, string>();
+  readonly #removals: Promise<void>[] = [];
 
   constructor(
     private readonly engine: DockerEngine,
@@ -227,9 +228,14 @@ export class HelperContainers {
     await removeEngineObject(this.engine, 'container', container, { force: true, v });
   }
 
+  /** Begins to remove a container. If that fails, `close` tries again and reports it. */
+  dismiss(container: string): void {
+    this.#removals.push(this.remove(container).catch(() => undefined));
+  }
+
   /** Removes everything that this run created on the engine. */
   async close(log: Log): Promise<void> {
-    await this.paths.settle();
+    await Promise.all([this.paths.settle(), ...this.#removals]);
     if (!this.#isUsed) return;
     for (const path of this.#withUnknownOwner)
       log.warn(

@@ -49,6 +49,6 @@ export async function withProgramOutput<T>(
     });
     return result;
   } finally {
-    await helpers.remove(container);
+    helpers.dismiss(container);
   }
 }

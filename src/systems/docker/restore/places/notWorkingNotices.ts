@@ -40,7 +40,7 @@ async function watchCrashed(
 ): Promise<Map<string, string>> {
   if (changes.some(({ chosen, action }) => chosen && action !== 'leave')) return new Map();
   const askPrograms = await watchStarts(docker, { ...data, users: [] }, context);
-  const answers = await askPrograms(new Set());
+  const answers = await askPrograms();
   throwIfCancelled(context.signal);
   const failing = answers.filter(({ works }) => works === 'no');
   return new Map(failing.map(({ id, text }) => [id, text]));

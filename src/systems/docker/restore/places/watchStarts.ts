@@ -46,6 +46,10 @@ interface Watch {
   id: string;
   look(): Promise<Observation>;
   hasSign(seen: Observation): boolean;
+  /** Waits for the next look, or until the databases have answered. */
+  pause(ms: number): Promise<void>;
+  /** When the restore had started its container. */
+  startedAt: number | undefined;
   steadyMs: number;
   wasUnhealthy: boolean;
   last?: Observation & { since: number };
@@ -54,11 +58,16 @@ interface Watch {
   answer?: RestoredAnswer | undefined;
 }
 
-/** As `DataSite.watchStarts`. */
+/**
+ * As `DataSite.watchStarts`.
+ *
+ * @param startedAt gets the `performance.now()` after each container's start, by its ID
+ */
 export async function watchStarts(
   docker: DockerConnections,
   { places, users, mustRun = {}, unhealthy = [] }: PlannedData,
   { signal, log, progress }: RunContext,
+  startedAt?: ReadonlyMap<string, number>,
 ): Promise<AskPrograms> {
   const ids = Object.keys(mustRun).filter((id) => mustRun[id]);
   const wasUnhealthy = new Set(unhealthy);
@@ -70,12 +79,24 @@ export async function watchStarts(
     if (health === 'unhealthy') wasUnhealthy.add(user.id);
     if (state !== 'waiting' || failure === undefined) ids.push(user.id);
   }
-  return async (answered) => {
+  return async (answering) => {
     if (ids.length === 0) return [];
     progress({ phase: 'Checking that the programs keep running' });
     docker.dismissHelpers();
     const steadyMs = places.length > 0 ? STEADY_MS.onNewData : STEADY_MS.withoutData;
     const reaching = docker.reach(signal);
+    let answered: readonly string[] = [];
+    const wake = new AbortController();
+    void answering?.then((servers) => {
+      answered = servers;
+      wake.abort();
+    });
+    const pause = (ms: number) => {
+      const until = wake.signal.aborted ? signal : AbortSignal.any([signal, wake.signal]);
+      return sleep(ms, undefined, { signal: until }).catch((error: unknown) => {
+        if (signal.aborted) throw error;
+      });
+    };
     const watches = ids.map((id): Watch => {
       // A service that was not stopped may still show the tasks from before its update.
       const isNew = !id.startsWith('service/') || users.some((user) => user.id === id);
@@ -84,14 +105,16 @@ export async function watchStarts(
         id,
         look: async () => observe(await reaching, id, signal),
         hasSign: ({ health, isCheckedEarly }) =>
-          isNew && ((health === 'healthy' && !isCheckedEarly) || [...answered].some(isItsServer)),
+          isNew && ((health === 'healthy' && !isCheckedEarly) || answered.some(isItsServer)),
+        pause,
+        startedAt: startedAt?.get(id),
         steadyMs,
         wasUnhealthy: wasUnhealthy.has(id),
       };
     });
     const decide = async (watch: Watch) => {
       // The restore has happened, so its result must not get lost.
-      watch.answer = await awaitAnswer(watch, signal).catch((error: unknown) =>
+      watch.answer = await awaitAnswer(watch).catch((error: unknown) =>
         no(`It is not known whether it runs. ${messageOf(error)}`),
       );
       if (watch.answer?.works === 'no') log.error(`${watch.id}: ${watch.answer.text}`);
@@ -108,7 +131,7 @@ const no = (text: string): RestoredAnswer => ({ works: 'no', text });
 const unknown = (text: string): RestoredAnswer => ({ works: 'unknown', text });
 
 /** Returns undefined for a program that has ended without a failure, or has nothing to run. */
-async function awaitAnswer(watch: Watch, signal: AbortSignal): Promise<RestoredAnswer | undefined> {
+async function awaitAnswer(watch: Watch): Promise<RestoredAnswer | undefined> {
   const began = performance.now();
   for (;;) {
     const { last, steadyMs, wasUnhealthy } = watch;
@@ -116,7 +139,10 @@ async function awaitAnswer(watch: Watch, signal: AbortSignal): Promise<RestoredA
     const { state, start, health, failedCheck, failure = last?.failure } = seen;
     const now = performance.now();
     if (state === 'idle') return undefined;
-    const since = last?.state === state && last.start === start ? last.since : now;
+    // The engine counts each restart, so a container without one has run since its start. When it became healthy is not known.
+    const hasRunSinceStart = !last && state === 'running' && !failure && !health;
+    const firstSeen = hasRunSinceStart ? (watch.startedAt ?? now) : now;
+    const since = last?.state === state && last.start === start ? last.since : firstSeen;
     watch.last = { state, start, failure, since };
     const firstStartMs = state === 'running' && watch.hasSign(seen) ? 0 : steadyMs;
     if (health === 'starting') watch.uncheckedAt = now;
@@ -139,7 +165,7 @@ async function awaitAnswer(watch: Watch, signal: AbortSignal): Promise<RestoredA
     const pauseMs = needsOnlyTime
       ? Math.min(Math.ceil(missingMs) + 1, MAX_POLL_MS)
       : pollPauseMs(now - began, MAX_POLL_MS);
-    await sleep(pauseMs, undefined, { signal });
+    await watch.pause(pauseMs);
   }
 }
 

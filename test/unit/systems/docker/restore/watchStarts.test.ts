@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { askRestoredDatabases } from '../../../../../src/core/operations/restore/askDatabases';
 import type { ClusterDependencies, PlannedData } from '../../../../../src/core/ports';
 import { askServers } from '../../../../../src/databases/ask/askServers';
@@ -14,8 +15,18 @@ type Restored = Parameters<typeof askRestoredDatabases>[1];
 
 const context = { ...SILENT_RUN, log: { ...SILENT_RUN.log, error: () => undefined } };
 
+function mockEngine(json: () => Promise<object>) {
+  return {
+    reach: () => Promise.resolve({ all: [{ node: 'node1', engine: { json } }] }),
+    dismissHelpers: () => undefined,
+  } as unknown as DockerConnections;
+}
+
+const dataOf = (id: string) =>
+  ({ places: [SERVER_PLACE], users: [], mustRun: { [id]: true } }) as unknown as PlannedData;
+
 /** Watches a container that has crashed at the second look. Its PostgreSQL answers before the first. */
-async function watch(serverPid: number, container = 'db', Healthcheck?: object) {
+async function watch(serverPid: number, container = 'db', Healthcheck?: object, ranMs = 0) {
   const backup = serverBackupOf('postgres', {}, 'role\tprimary\n');
   backup.found.access.variables = { pid: serverPid };
   const tables = { [backup.id]: { place: SERVER_PLACE, tables: [] } };
@@ -25,24 +36,20 @@ async function watch(serverPid: number, container = 'db', Healthcheck?: object) 
 
   let looks = 0;
   const json = async () => {
-    await new Promise(setImmediate);
+    await nextTurn();
     const running = { Status: 'running', Health: Healthcheck && { Status: 'healthy' } };
     const State = ++looks === 1 ? running : { Status: 'exited', ExitCode: 1 };
     return { State, Config: { Healthcheck } };
   };
-  const mockDocker = {
-    reach: () => Promise.resolve({ all: [{ node: 'node1', engine: { json } }] }),
-    dismissHelpers: () => undefined,
-  } as unknown as DockerConnections;
-  const mustRun = { [`container/node1/${container}`]: true };
-  const data = { places: [SERVER_PLACE], users: [], mustRun } as unknown as PlannedData;
+  const id = `container/node1/${container}`;
   const changes = [{ id: SERVER_PLACE, chosen: true, action: 'update' }];
   const restored = { content: { tables }, changes, allChanges: changes } as unknown as Restored;
 
-  const askPrograms = await watchStarts(mockDocker, data, context);
-  const answered = new Set<string>();
-  const ended = askPrograms(answered);
-  await askRestoredDatabases(deps, restored, {}, context, { ended, answered });
+  const startedAt = new Map([[id, performance.now() - ranMs]]);
+  const askPrograms = await watchStarts(mockEngine(json), dataOf(id), context, startedAt);
+  const { promise, resolve: onAnswered } = Promise.withResolvers<readonly string[]>();
+  const ended = askPrograms(promise);
+  await askRestoredDatabases(deps, restored, {}, context, { ended, onAnswered });
   return { works: (await ended)[0]?.works, looks };
 }
 
@@ -59,6 +66,28 @@ describe('The watch after a restore, on a mock of an engine', () => {
     assert.deepEqual(await watch(1, 'web', {}), { works: 'yes', looks: 1 });
     for (const check of [{ Interval: 1e9 }, { Interval: 30e9, StartInterval: 5e8 }])
       assert.deepEqual(await watch(1, 'web', check), { works: 'no', looks: 2 });
+  });
+
+  it('looks again as soon as the database answers', async () => {
+    let looks = 0;
+    const docker = mockEngine(() => {
+      looks++;
+      return Promise.resolve({ State: { Status: 'running' } });
+    });
+    const askPrograms = await watchStarts(docker, dataOf('container/node1/db'), context);
+    const answered = Promise.withResolvers<readonly string[]>();
+    const ended = askPrograms(answered.promise);
+    await nextTurn();
+    assert.equal(looks, 1);
+    answered.resolve(['dump/db/postgres']);
+    await nextTurn();
+    assert.equal(looks, 2);
+    assert.equal((await ended)[0]?.works, 'yes');
+  });
+
+  it("counts from the container's start, unless a health check has passed since", async () => {
+    assert.deepEqual(await watch(1, 'web', undefined, 3000), { works: 'yes', looks: 1 });
+    assert.deepEqual(await watch(1, 'web', { Interval: 1e9 }, 3000), { works: 'no', looks: 2 });
   });
 
   it('goes on for another container', async () => {
