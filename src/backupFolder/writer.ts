@@ -3,7 +3,7 @@ import type { WriteStream } from 'node:fs';
 import { lstat, writeFile, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { finished } from 'node:stream/promises';
-import { BackgroundSha256 } from '../core/util/backgroundSha256';
+import { BackgroundHash } from '../core/util/backgroundHash';
 import { succeeds } from '../core/util/catchErrors';
 import { rename, rm } from '../host/fs/retryingFs';
 import { manifestSchema } from '../core/model/manifest';
@@ -31,7 +31,7 @@ type CommitManifest = Parameters<BackupFolderWriter['commit']>[0];
 
 /** Writes one backup under a temporary name. See `BackupFolderWriter`. */
 export class FolderWriter implements BackupFolderWriter {
-  private readonly hash = new BackgroundSha256();
+  private readonly hash = new BackgroundHash('sha256');
   private bytes = 0;
   private readonly stream: WriteStream;
   private state: 'open' | 'committed' | 'aborted' = 'open';

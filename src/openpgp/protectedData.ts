@@ -1,4 +1,6 @@
-import { createCipheriv, createHash, randomBytes, timingSafeEqual } from 'node:crypto';
+import { randomBytes, timingSafeEqual } from 'node:crypto';
+import { BackgroundHash } from '../core/util/backgroundHash';
+import { encryptWithSha1 } from './backgroundCipher';
 import { openpgpErrors } from './errors';
 import { endsEarlyError, MAX_DECRYPT_CHUNK_BYTES, type ByteSource } from './byteSource';
 import { cfbDecipher, type CfbDecipher } from './ciphers';
@@ -25,25 +27,17 @@ export interface SessionKey {
 }
 
 /** Encrypts the packet's body, without its version byte. */
-export async function* encryptProtectedData(
+export function encryptProtectedData(
   key: Uint8Array,
   content: AsyncIterable<Uint8Array[]>,
-): AsyncGenerator<Buffer, void, undefined> {
-  const cipher = createCipheriv('aes-256-cfb', key, Buffer.alloc(BLOCK_BYTES));
-  const hash = createHash('sha1');
-  const random = randomBytes(BLOCK_BYTES);
-  const prefix = Buffer.concat([random, random.subarray(-2)]);
-  hash.update(prefix);
-  yield cipher.update(prefix);
-  for await (const chunks of content) {
-    for (const chunk of chunks) {
-      hash.update(chunk);
-      yield cipher.update(chunk);
-    }
+): AsyncIterable<Uint8Array> {
+  async function* hashedChunks() {
+    const random = randomBytes(BLOCK_BYTES);
+    yield [random, random.subarray(-2)];
+    yield* content;
+    yield [MDC_HEADER];
   }
-  const mdc = Buffer.concat([MDC_HEADER, hash.update(MDC_HEADER).digest()]);
-  yield cipher.update(mdc);
-  yield cipher.final();
+  return encryptWithSha1(key, hashedChunks());
 }
 
 export interface MatchedKey {
@@ -84,7 +78,8 @@ export async function* decryptProtectedData(
   source: ByteSource,
   { decipher, prefix }: MatchedKey,
 ): AsyncGenerator<Buffer, void, undefined> {
-  const hash = createHash('sha1').update(prefix);
+  const hash = new BackgroundHash('sha1');
+  await hash.update(prefix);
   // The last bytes are the MDC, so some bytes are held back until the end.
   let pending: Buffer = Buffer.alloc(0);
   for await (const chunk of source.readRest(MAX_DECRYPT_CHUNK_BYTES)) {
@@ -96,18 +91,19 @@ export async function* decryptProtectedData(
         : joined.subarray(0, joined.length > MAX_COLLECTED_BYTES ? -MDC_BYTES : 0);
     pending = joined === plain ? plain : joined.subarray(releasable.length);
     if (releasable.length === 0) continue;
-    hash.update(releasable);
+    await hash.update(releasable);
     yield releasable;
   }
   const end = pending.length - MDC_BYTES;
   if (end < 0) throw endsEarlyError();
   if (end > 0) {
-    hash.update(pending.subarray(0, end));
+    await hash.update(pending.subarray(0, end));
     yield pending.subarray(0, end);
   }
   const tail = pending.subarray(end);
-  const digest = hash.update(tail.subarray(0, MDC_HEADER.length)).digest();
   const header = tail.subarray(0, MDC_HEADER.length);
+  await hash.update(header);
+  const digest = Buffer.from(await hash.digest(), 'hex');
   if (header.equals(MDC_HEADER) && timingSafeEqual(digest, tail.subarray(MDC_HEADER.length)))
     return;
   throw openpgpErrors.damaged({

@@ -30,6 +30,11 @@ export class EntryPicker {
 
   /** @param chunk may be reused after the call @returns a copy of the selected bytes */
   push(chunk: Buffer): Buffer {
+    return Buffer.concat(this.pushShared(chunk));
+  }
+
+  /** As `push`, but the result shares memory with `chunk`. */
+  pushShared(chunk: Buffer): Buffer[] {
     this.pending = this.pending.length === 0 ? chunk : Buffer.concat([this.pending, chunk]);
     this.reader.push(chunk);
     const { settledOffset, endMarkBytes } = this.reader;
@@ -39,7 +44,7 @@ export class EntryPicker {
       this.isSelected = false;
     }
     this.release(settledOffset);
-    const out = Buffer.concat(this.out);
+    const { out } = this;
     this.out = [];
     this.pending = Buffer.from(this.pending);
     return out;

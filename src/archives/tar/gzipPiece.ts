@@ -39,9 +39,21 @@ const MAX_RANDOM_DEVIATION = 0.12;
 const deflateAsync = promisify(deflateRaw);
 
 /** The output buffer fits any result, so zlib needs only one turn on its thread. */
-function deflate(bytes: Buffer, isLast: boolean): Promise<Buffer> {
+async function deflate(bytes: Buffer, isLast: boolean): Promise<Buffer> {
   const finishFlush = isLast ? constants.Z_FINISH : constants.Z_SYNC_FLUSH;
-  return deflateAsync(bytes, { level: 1, finishFlush, chunkSize: bytes.length + 1024 });
+  const chunkSize = bytes.length + 1024;
+  return takeOutput(await deflateAsync(bytes, { level: 1, finishFlush, chunkSize }), chunkSize);
+}
+
+/**
+ * Moves a result out of zlib's buffer, without a copy. zlib's object keeps that buffer until V8 collects the whole heap,
+ * which V8 then does for every few pieces.
+ */
+function takeOutput(output: Buffer, chunkSize: number): Buffer {
+  const { buffer, byteOffset, length } = output;
+  // A small result shares Node's pool.
+  const isOwn = chunkSize > Buffer.poolSize && buffer.byteLength === chunkSize;
+  return isOwn ? Buffer.from((buffer as ArrayBuffer).transfer(), byteOffset, length) : output;
 }
 
 /** Level 0 only puts a length before each block (RFC 1951, 3.2.4). zlib would copy all bytes twice for that. */
@@ -161,14 +173,15 @@ function inflateOptions({ size }: CheckedPiece) {
   return { maxOutputLength: size, chunkSize: size + 64, info: true };
 }
 
-function checkInflated({ name, data, size, crc }: CheckedPiece, result: unknown): Buffer {
+function checkInflated(piece: CheckedPiece, result: unknown): Buffer {
+  const { name, data, size, crc } = piece;
   // Node's types do not know that `info` changes the result.
   const { buffer, engine } = result as { buffer: Buffer; engine: Zlib };
   if (engine.bytesWritten < data.length) {
     throw snapshotErrors.trailingData({ message: `There is extra data after the end of ${name}.` });
   }
   if (buffer.length !== size || crc32(buffer) !== crc) throw checksumError(name);
-  return buffer;
+  return takeOutput(buffer, inflateOptions(piece).chunkSize);
 }
 
 function inflateError({ name, size }: CheckedPiece, cause: unknown) {

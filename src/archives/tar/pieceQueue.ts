@@ -17,6 +17,8 @@ interface StoredPiece {
 export class PieceQueue {
   /** Without it, `add` passes its own piece on. */
   readsAhead = true;
+  /** The bytes of the pieces that this process has just packed, by name. These pieces are not unpacked again. */
+  readonly justPacked = new Map<string, Buffer>();
   readonly #waiting: { piece: StoredPiece; unpacking: Promise<Buffer> | Buffer }[] = [];
   readonly #buffers: Buffer[] = [];
   #turn = 0;
@@ -32,7 +34,9 @@ export class PieceQueue {
 
   /** @throws `snapshot.*`, also for an earlier piece */
   async add(piece: StoredPiece, stored: Buffer): Promise<void> {
-    const unpacking = (this.readsAhead ? gunzipInBackground : gunzipPiece)(piece.name, stored);
+    const unpack = this.readsAhead ? gunzipInBackground : gunzipPiece;
+    const unpacking = this.justPacked.get(piece.name) ?? unpack(piece.name, stored);
+    this.justPacked.delete(piece.name);
     // The error is thrown in its turn.
     Promise.resolve(unpacking).catch(() => undefined);
     this.#waiting.push({ piece, unpacking });

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { type ErrorInfo, isCancellation, throwIfCancelled } from '../errors';
 import type { BackupFile, Manifest } from '../model/model';
 import type { BackupFolder, DataReader, DecryptionSecrets, Encryptor, RunContext } from '../ports';
-import { BackgroundSha256 } from '../util/backgroundSha256';
+import { BackgroundHash } from '../util/backgroundHash';
 
 /** Stored bytes to be read: a backup of a backup folder, or any file. */
 export interface StoredSource {
@@ -75,7 +75,7 @@ export async function openPlain(
   shouldHash = true,
 ): Promise<PlainSource> {
   const stored = await source.open();
-  const hash = shouldHash ? new BackgroundSha256() : undefined;
+  const hash = shouldHash ? new BackgroundHash('sha256') : undefined;
   let bytes = 0;
   const iterator = (stored as AsyncIterable<Uint8Array>)[Symbol.asyncIterator]();
   const head: Uint8Array[] = [];

@@ -1,6 +1,6 @@
 import { PassThrough, Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BackgroundSha256 } from '../../util/backgroundSha256';
+import { BackgroundHash } from '../../util/backgroundHash';
 import { defined } from '../../util/defined';
 import { coreErrors, hasCode, rewordError, throwIfCancelled } from '../../errors';
 import type { IndexUpdate } from '../../index/updateIndex';
@@ -41,7 +41,7 @@ export async function writePlain(
   const { encryptor, encryption } = deps;
   let checker: SnapshotChecker | undefined;
   // Unencrypted content has the checksum of the stored file, so it needs no second hash.
-  const contentHash = encryption.kind === 'none' ? undefined : new BackgroundSha256();
+  const contentHash = encryption.kind === 'none' ? undefined : new BackgroundHash('sha256');
   let report: SnapshotReport | undefined;
   let receivedBytes = 0;
 
@@ -101,7 +101,7 @@ export async function writePreEncrypted(
   context: RunContext,
 ): Promise<WrittenContent> {
   const checker = index.listAlong(source.checker ?? deps.format.checker());
-  const contentHash = new BackgroundSha256();
+  const contentHash = new BackgroundHash('sha256');
   const toDecrypt = new PassThrough({ highWaterMark: MAX_AHEAD_BYTES });
   // The decryption may end before everything is written. `verification` reports its errors.
   toDecrypt.on('error', () => undefined);

@@ -49,7 +49,7 @@ export interface ContentWriter {
 
 /** Writes a `.swarm.tar` in the order given in layout.ts. Each call resolves when its bytes are consumed. */
 export interface SwarmArchiveWriter {
-  /** The archive, verified as it is read. It fails if the writer fails. Destroying it makes all further calls fail. */
+  /** The archive, verified as it is read, but not unpacked again. It fails if the writer fails. Destroying it makes all further calls fail. */
   readonly stream: Readable;
   /** The bytes of the members so far, before compression. */
   readonly uncompressedBytes: number;
@@ -302,6 +302,7 @@ class ArchiveWriter implements SwarmArchiveWriter {
   private async piece(name: string, bytes: Buffer, turn: Promise<void> | undefined): Promise<void> {
     const [chunks] = await Promise.all([gzipPiece(bytes, !this.isPaused()), turn]);
     this.uncompressedBytes += bytes.length;
+    this.reader.expectPiece(name, bytes);
     await this.member(name, chunks);
   }
 

@@ -307,6 +307,11 @@ export class SwarmChecker implements SnapshotChecker {
     return this.reader.closeContent();
   }
 
+  /** Gives it the bytes of a piece that the caller has packed, and is about to push. */
+  expectPiece(name: string, bytes: Buffer): void {
+    this.reader.pieces.justPacked.set(name, bytes);
+  }
+
   /** Makes each push report all of its bytes: for a caller that waits for them, or shows the rest of a damaged file. */
   stayInStep(): void {
     this.reader.pieces.readsAhead = false;

@@ -49,17 +49,17 @@ export class SqliteFilter {
     return this.#files.length > 0;
   }
 
-  /** Returns the bytes to store. */
+  /** Returns the bytes to store, which share memory with `chunk`. */
   push(chunk: Buffer): Buffer[] {
     this.#scout.push(chunk);
     const picker = this.#picker;
     if (picker === undefined) return [chunk];
     const { length } = SQLITE_HEADER;
     const isShort = chunk.length < length;
-    const out = isShort ? [] : [picker.push(this.#ahead)];
+    const out = isShort ? [] : picker.pushShared(this.#ahead);
     const rest = isShort ? Buffer.concat([this.#ahead, chunk]) : chunk;
     this.#ahead = Buffer.from(rest.subarray(-length));
-    return [...out, picker.push(rest.subarray(0, -length))];
+    return [...out, ...picker.pushShared(rest.subarray(0, -length))];
   }
 
   /** Returns the bytes that are still held back. */

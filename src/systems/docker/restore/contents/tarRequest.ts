@@ -29,9 +29,12 @@ export function namesInHelper(
   return { path: mounted(path), ...(entry.type === 'hardlink' && { link: mounted(link) }) };
 }
 
+/** While the engine creates small files, this much of what follows is decrypted and unpacked. */
+const AHEAD_BYTES = 4 << 20;
+
 /** Streams one tar to a helper container. After a failure it discards its input, and `end` throws. */
 export class TarRequest {
-  private readonly body = new PassThrough({ highWaterMark: 1 << 18 });
+  private readonly body = new PassThrough({ readableHighWaterMark: AHEAD_BYTES });
   private readonly stop = new AbortController();
   private readonly sending: Promise<void>;
   private failure: Error | undefined;

@@ -14,7 +14,7 @@ import { checkSwarmArchive, membersOf } from '../../../../support/snapshots/swar
 describe('The passes over the bytes of a volume', () => {
   afterEach(() => mock.restoreAll());
 
-  it('are one decompression, and one checksum each for the volume and its file', async () => {
+  it('are no decompression, and one checksum each for the volume and its file', async () => {
     const tar = await tarWith([{ name: 'photo', content: randomBytes(3 * PIECE_BYTES) }]);
     const spies = [mock.method(zlib, 'inflateRawSync'), mock.method(Hash.prototype, 'update')];
     const writer = createSwarmArchive(swarmFormat.checker());
@@ -29,7 +29,7 @@ describe('The passes over the bytes of a volume', () => {
       const sizes = spy.mock.calls.map((call) => Buffer.byteLength(call.arguments[0]));
       return Math.round(sizes.reduce((sum, size) => sum + size, 0) / tar.length);
     });
-    assert.deepEqual(passes, [1, 2]);
+    assert.deepEqual(passes, [0, 2]);
   });
 
   describe('in a backup with three volumes of four pieces', () => {

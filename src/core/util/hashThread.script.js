@@ -1,12 +1,12 @@
-// The thread of backgroundSha256.ts. It responds in order, and gives each buffer back.
+// The thread of backgroundHash.ts. It responds in order, and gives each buffer back.
 /* global require */
 
 const { createHash } = require('node:crypto');
 const { parentPort } = require('node:worker_threads');
 
 const hashes = new Map();
-parentPort.on('message', ({ id, bytes, isLast }) => {
-  const hash = (hashes.get(id) ?? createHash('sha256')).update(bytes);
+parentPort.on('message', ({ id, algorithm, bytes, isLast }) => {
+  const hash = (hashes.get(id) ?? createHash(algorithm)).update(bytes);
   if (isLast) hashes.delete(id);
   else hashes.set(id, hash);
   const { buffer } = bytes;
