@@ -129,6 +129,7 @@ const CRASHES_AND_EMERGENCIES = [
   'kubernetes/data/killedRestore',
   'compose/waysOut',
   'compose/safetyFiles',
+  'compose/deltaRollback',
   'incremental/smallRepair',
   'compose/finishShare',
   'compose/rehearsal',

@@ -109,6 +109,7 @@ export function manifestScope(
     secretFiles: _secretFiles,
     objects: _objects,
     writes: _writes,
+    otherFiles: _otherFiles,
     declined: _declined,
     files,
     ...scope

@@ -118,9 +118,10 @@ async function runPrepared(
 ): Promise<RestoreResult> {
   const { plan } = prepared;
   let safety: SafetyBackup | undefined;
-  const makeSafetyBackup: MakeSafetyBackup = async (standstill) => {
+  const makeSafetyBackup: MakeSafetyBackup = async (standstill, narrowed) => {
     const earlier = safety;
-    safety = await makeSafetyBackupOrFail(deps, { ...prepared.safety, standstill }, context);
+    const options = { ...prepared.safety, ...narrowed, standstill };
+    safety = await makeSafetyBackupOrFail(deps, options, context);
     await record?.noteSafetyBackup(safety.id);
     // A restore of several databases saves before each one. The newest safety backup has the earlier databases too.
     if (earlier !== undefined) await deleteOrWarn(deps, earlier.id, context);

@@ -136,6 +136,27 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     assert.equal(await leftoverIds(engine), '');
   });
 
+  it('saves only what differs in the large volumes of a service, and goes back', async () => {
+    await inVolume(engine, 'data', 'yes | head -c 33M > large; echo saved > file');
+    await inVolume(engine, 'uploads', 'echo saved | tee kept gone');
+    const mounts = ['data', 'uploads'].map((name) => `--mount=source=${name},target=/${name}`);
+    await createService(engine, 'web', [...mounts, ...QUICK]);
+    await untilRunning(engine, 'web', 1);
+    const ref = await backup();
+    await inVolume(engine, 'data', 'echo newer > file');
+    await inVolume(engine, 'uploads', 'rm gone');
+    const state = async () =>
+      (await inVolume(engine, 'data', 'cat file')) + (await inVolume(engine, 'uploads', 'ls'));
+    const given = { choices: { conflict: 'replace' as const }, safetyBackup: true };
+    const plan = await site.plan(ref, engine, given);
+    const { safetyBackup: id = '', changes = [] } = await site.runPlan(ref, engine, plan, given);
+    assert.equal(changes.filter(({ message }) => message?.includes('they differed')).length, 2);
+    assert.equal(await state(), 'saved\ngone\nkept\n');
+    await site.restore({ ...ref, id }, engine, given);
+    assert.equal(await state(), 'newer\nkept\n');
+    await untilRunning(engine, 'web', 1);
+  });
+
   it('keeps a service stopped after a kill, until a restore has completed its volume', async () => {
     await inVolume(engine, 'data', 'head -c 40M /dev/urandom > file');
     const mount = ['--mount', 'type=volume,source=data,target=/v', ...QUICK];

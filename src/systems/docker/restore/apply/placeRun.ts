@@ -12,7 +12,7 @@ import type { ContentOnNode } from '../../data/incremental/restore/contentOnNode
 import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
 import { folderPlace, volumePlace } from '../../data/incremental/restore/resticPlace';
 import { SparseWriters } from '../../data/sparse/sparseWriters';
-import { PlaceWriter, WHOLE_VOLUME } from '../contents/placeWriter';
+import { onlyPaths, PlaceWriter, WHOLE_VOLUME } from '../contents/placeWriter';
 import { leftOutAttributes } from '../volumes/lostAttributes';
 import { folderRoot, lookAtFolder } from '../contents/root';
 import { FolderSelection } from '../folders/folderSelection';
@@ -36,6 +36,10 @@ export class PlaceRun {
     private readonly volume: TargetVolume,
     private readonly restic: NodeRestic,
   ) {}
+
+  private get delta() {
+    return this.run.request.deltas?.get(this.change.id);
+  }
 
   /** @returns undefined if no tar is needed @throws if the place could not be begun, or after a cancellation */
   async open(): Promise<ContentSink | undefined> {
@@ -78,12 +82,13 @@ export class PlaceRun {
       this.onNode = await this.restic.find(on, folder, { volumes, writes: true });
     }
     const isEmptied = keepsVolume(change) && change.destructive === true && !volume.excluded;
-    if (isEmptied && this.onNode === undefined)
-      await deleteEntries(await run.helpers.on(on.engine), { volume: name }, [''], run.context);
+    if (!isEmptied || this.onNode !== undefined) return;
+    const paths = this.delta?.deleted ?? [''];
+    await deleteEntries(await run.helpers.on(on.engine), { volume: name }, paths, run.context);
   }
 
   private async write(): Promise<ContentSink | undefined> {
-    const { run, change, content, volume, target, onNode } = this;
+    const { run, change, content, volume, target, onNode, delta } = this;
     const { swarm, context } = run;
     const isReplaced = change.destructive === true;
     const sparse = new SparseWriters(swarm, this.restic, context).find(volume.on, content.folder);
@@ -110,7 +115,7 @@ export class PlaceRun {
       content,
       helpers,
       store,
-      selection: selection ?? WHOLE_VOLUME,
+      selection: selection ?? (delta ? onlyPaths(delta.written) : WHOLE_VOLUME),
       sparse,
       isLeftOut: leftOutAttributes(volume.on, run.request.choices),
       signal: context.signal,
@@ -145,7 +150,7 @@ export class PlaceRun {
     if (target)
       return `${change.destructive === true ? 'Replaced' : 'Written to'} ${target.path} on ${target.machine.node}.`;
     if (keepsVolume(change))
-      return this.onNode
+      return this.onNode || this.delta
         ? 'Its files were replaced where they differed.'
         : 'Its files were replaced with those of the backup.';
     if (change.code === BLOCKER_CODES.volumeInUse)

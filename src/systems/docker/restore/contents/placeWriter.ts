@@ -35,6 +35,11 @@ export interface Selection {
 
 export const WHOLE_VOLUME: Selection = { replacesKinds: true, pick: () => true };
 
+/** @param paths with one character for each byte. Each has the type of the existing entry, if there is one */
+export function onlyPaths(paths: ReadonlySet<string>): Selection {
+  return { replacesKinds: false, pick: ({ rawPath }) => paths.has(normalizeEntryPath(rawPath)) };
+}
+
 interface WriteTask {
   /** The content's. */
   id: string;
