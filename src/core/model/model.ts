@@ -114,8 +114,6 @@ export interface BackupScope {
   secretFiles?: string[] | undefined;
   /** For a safety backup: the only paths that it has of the places in `only`. The manifest stores them as `only`. */
   files?: string[] | undefined;
-  /** With `files`, before a rollback: a checksum of all other files of each place, which are as in the restored backup. Not stored in the manifest. */
-  otherFiles?: { backupCreated: string; checksums: Record<string, string> } | undefined;
   /**
    * For a safety backup: the paths of its only objects, which `only` sums up. It records those that don't exist, so
    * restoring it deletes them. Not stored in the manifest.

@@ -1,4 +1,3 @@
-import type { BackupScope } from '../model/model';
 import type { RestoreRecord, PlaceUser } from '../model/restoreRecord';
 import type { RunContext } from '../model/run';
 import type { ProgramAnswer } from '../model/snapshot';
@@ -76,18 +75,6 @@ export interface PlannedData {
   mustRun?: Record<string, boolean>;
   /** The programs that failed their health checks in the backup. */
   unhealthy?: string[];
-  /**
-   * Comes before the safety backup, and finds the files that differ. It calls `stop` before it looks at them.
-   *
-   * @returns undefined if the places are saved and written as planned
-   */
-  narrow?: (stop: () => Promise<void>, context: RunContext) => Promise<NarrowedData | undefined>;
-}
-
-/** The planned places with the only paths that are written, and the safety backup that has these. */
-export interface NarrowedData {
-  places: Place[];
-  safety: { scope: BackupScope; label: string };
 }
 
 /** Looks at the storage and the running programs themselves, never at records. */

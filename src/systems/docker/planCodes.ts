@@ -43,7 +43,6 @@ export const dockerPlanCodes = {
     nodeMapped: 'Another machine replaces a machine of the backup.',
     nodeMissing: 'A node is missing or not connected.',
     notInSwarm: 'The engine is in no swarm.',
-    otherFilesChanged: 'Going back would mix saved files with files that have changed since.',
     otherProcessor: 'The backup was made on another type of processor.',
     otherSwarm: 'The backup is of another swarm.',
     pathInTheWay: "A path can't be replaced.",

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { run } from '../../programs/processes';
+import { COUNTED_BYTES, countPasses } from '../../support/countPasses';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { outputSchemas } from '../cli/support/outputSchemas';
 import { type RequestRelay, startRequestRelay } from '../incremental/support/requestRelay';
@@ -17,14 +18,14 @@ const SHOP = `services:
     volumes: ['data:/data']
 volumes: { data: {} }
 `;
-const FILL = `mkdir -p app/pages empty; yes media | head -c 33M > large
+const FILL = `mkdir -p app/pages empty; cp "$0" large
   echo saved | tee rows app/conf app/pages/first other; ln -s rows link
   find . -exec touch -hd 2020-01-01 {} +`;
-/** Has the times of folders only with `%T@`, because going back does not set them all. */
+/** A backup has the times in whole seconds. */
 const describeWith = (folderTime: string) => `export LC_ALL=C
   find . -type d -printf '%p %m %U:%G ${folderTime}\\n' -o -printf '%p %y %m %U:%G %n %l %Ts\\n' | sort
   find . -type f -exec cksum {} + | sort`;
-const DESCRIBE = describeWith('');
+const DESCRIBE = describeWith('%Ts');
 const EXACTLY = describeWith('%T@');
 const HIDDEN_WRITE = 'echo newer > other; touch -d 2020-01-01 other';
 
@@ -35,7 +36,8 @@ describe('A rollback of a large volume from a backup in one file', () => {
   let data: string;
   let backup: string;
   let saved: string;
-  const inData = (script: string) => run('bash', ['-ec', script], { cwd: data });
+  const inData = (script: string) =>
+    run('bash', ['-ec', script, machine.path('large')], { cwd: data });
   const rollBackArgs = () => ['restore', backup, '--conflict=replace', '--yes'];
   const isRunning = async () => / running$/.test((await machine.containers()).join());
 
@@ -59,31 +61,29 @@ describe('A rollback of a large volume from a backup in one file', () => {
     assert.equal(await inData(EXACTLY), saved);
     assert.ok(await isRunning());
     const written = (await inData(list)).split('\n').filter((line) => !before.has(line));
-    const newest = await newestBackup();
-    const { id, version } = newest.manifest;
-    const content = `tar -xOf "$0" --wildcards '*.gz' | gzip -dc | wc -c`;
-    return {
-      id,
-      version,
-      savedBytes: Number(await run('sh', ['-c', content, newest.path])),
-      writtenBytes: written.reduce((sum, line) => sum + parseInt(line), 0),
-    };
+    const { id, version, bytes } = (await newestBackup()).manifest;
+    assert.equal(version, 2);
+    assert.ok(bytes > COUNTED_BYTES, `The safety backup has ${bytes} bytes.`);
+    return { id, writtenBytes: written.reduce((sum, line) => sum + parseInt(line), 0) };
   }
 
-  /** Runs a script when the next restore stops the container. */
-  function beforeStop(script: string): void {
+  /** Runs a script when the next restore stops the container, and returns its output. */
+  function beforeStop(script: string): Promise<string> {
+    const { promise, resolve } = Promise.withResolvers<string>();
     relay.onRequest = (request) => {
       if (!/^POST .*\/stop$/.test(request)) return undefined;
       relay.onRequest = () => undefined;
-      return inData(script);
+      resolve(inData(script));
+      return promise;
     };
+    return promise;
   }
 
   before(async () => {
     machine = await ComposeMachine.make();
     await machine.up('shop', SHOP);
     data = join(machine.engine.dataRoot, 'volumes', 'shop_data', '_data');
-    await inData(FILL);
+    await inData(`{ head -c ${COUNTED_BYTES} /dev/urandom; yes; } | head -c 33M > "$0"; ${FILL}`);
     saved = await inData(EXACTLY);
     const path = join(machine.site.folder, 'relay.sock');
     relay = await startRequestRelay({ path }, { path: machine.engine.socket });
@@ -97,63 +97,35 @@ describe('A rollback of a large volume from a backup in one file', () => {
     await machine.remove();
   });
 
-  const small: [string, string, number][] = [
-    ['other bytes with the same size and time', HIDDEN_WRITE, 6],
-    [
-      'changed, deleted and new files and folders',
-      `rm -r app/pages; rmdir empty; echo much longer > app/conf; chown 7:8 rows; chmod 700 app
-      mkdir -p new/deep new/empty; echo newer | tee new/deep/file added; ln -sfn other link`,
-      18,
-    ],
-    ['a new file', 'echo newer > app/pages/second', 0],
-  ];
-  for (const [title, change, bytes] of small) {
-    it(`saves and writes only ${title}, and goes back`, async () => {
-      const before = await inData(`{ ${change}; } > /dev/null; ${DESCRIBE}`);
-      const { id, version, savedBytes, writtenBytes } = await rollBack();
-      assert.deepEqual([version, writtenBytes], [11, bytes]);
-      assert.ok(savedBytes < 20_000, `${savedBytes} bytes`);
-      await succeed('restore', id, '--go-back', '--yes');
-      assert.equal(await inData(DESCRIBE), before);
-    });
-  }
-
-  it('saves and rolls back what a program writes just before it stops', async () => {
-    await inData('echo broken > rows');
-    beforeStop(`${HIDDEN_WRITE}; echo newer > app/late`);
-    const { id, version, writtenBytes } = await rollBack();
-    assert.deepEqual([version, writtenBytes], [11, 12]);
+  it('writes only changed and deleted files, deletes new ones, and goes back', async () => {
+    const before = await inData(`rm -r app/pages; rmdir empty; echo much longer > app/conf
+      chown 7:8 rows; chmod 700 app; ln -sfn other link
+      mkdir -p new/deep new/empty; echo newer > new/deep/file; echo newer > added; ${DESCRIBE}`);
+    const { id, writtenBytes } = await rollBack();
+    assert.equal(writtenBytes, 18);
     await succeed('restore', id, '--go-back', '--yes');
-    assert.equal(await inData('cat rows other app/late'), 'broken\nnewer\nnewer\n');
-  });
-
-  it('does not go back into a mix with files that have changed since', async () => {
-    const before = await inData(`echo broken > rows; ${DESCRIBE}`);
-    const { id } = await rollBack();
-    const goBack = ['restore', id, '--go-back', '--yes'];
-    beforeStop(HIDDEN_WRITE);
-    // The first finds the change after the stop, and the second in its plan.
-    for (const text of [/since the rollback, so nothing/, /--accept swarm\.otherFilesChanged/]) {
-      const { code, out, err } = await cli.run(goBack);
-      assert.notEqual(code, 0);
-      assert.match(out + err, text);
-      assert.equal(await inData('cat rows other'), 'saved\nnewer\n');
-      assert.ok(await isRunning());
-    }
-    await succeed(...goBack, '--accept=swarm.otherFilesChanged');
-    assert.equal(await inData('cat rows other'), 'broken\nnewer\n');
-    await rollBack();
-    await succeed('restore', id, '--conflict=replace', '--yes');
     assert.equal(await inData(DESCRIBE), before);
   });
 
-  it('saves and writes the whole volume if a file has got an extended attribute', async () => {
+  it('writes no file to delete a new one, and reads the backup twice', async () => {
+    await inData('echo newer > app/pages/second');
+    cli.usesProcesses = false;
+    const passes = await countPasses(async () => assert.equal((await rollBack()).writtenBytes, 0));
+    assert.equal(passes, 2);
+  });
+
+  it('reads the backup only twice to fill the emptied volume', async () => {
+    await inData('find . -mindepth 1 -delete');
+    cli.usesProcesses = false;
+    assert.equal(await countPasses(() => succeed(...rollBackArgs())), 2);
+    assert.equal(await inData(EXACTLY), saved);
+  });
+
+  it('writes the whole volume if a file has got an extended attribute', async () => {
     await inData(
       `echo broken > rows; python3 -c 'import os; os.setxattr("other", "user.a", b"b")'`,
     );
-    const { version, savedBytes, writtenBytes } = await rollBack();
-    assert.equal(version, 2);
-    assert.ok(Math.min(savedBytes, writtenBytes) > 33 << 20);
+    assert.ok((await rollBack()).writtenBytes > 33 << 20);
     assert.equal(await inData(`python3 -c 'import os; print(os.listxattr("other"))'`), '[]\n');
   });
 
@@ -181,4 +153,18 @@ describe('A rollback of a large volume from a backup in one file', () => {
       assert.ok(await isRunning());
     });
   }
+
+  // The last test, because it deletes the backup.
+  it('goes back to the state at the stop, after other writes and without the restored backup', async () => {
+    await inData(HIDDEN_WRITE);
+    const atStop = beforeStop(`echo later > rows; echo newer > app/late; ${DESCRIBE}`);
+    const { id, writtenBytes } = await rollBack();
+    assert.equal(writtenBytes, 12);
+    await inData('echo since > app/conf; echo since > app/pages/second; rm link');
+    await succeed('delete', backup, '--yes');
+    await succeed('restore', id, '--go-back', '--yes');
+    assert.equal(await inData(DESCRIBE), await atStop);
+    assert.equal(await inData('cat rows other app/late'), 'later\nnewer\nnewer\n');
+    assert.ok(await isRunning());
+  });
 });

@@ -109,7 +109,6 @@ export function manifestScope(
     secretFiles: _secretFiles,
     objects: _objects,
     writes: _writes,
-    otherFiles: _otherFiles,
     declined: _declined,
     files,
     ...scope

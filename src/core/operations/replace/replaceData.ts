@@ -8,7 +8,6 @@ import {
 import type { RestoreRecord } from '../../model/restoreRecord';
 import type {
   DataSite,
-  NarrowedData,
   Place,
   PlannedData,
   Replacement,
@@ -26,9 +25,7 @@ export interface ReplaceRequest<T> extends PlannedData, Pick<Writing, 'finish' |
   /** Called each time that marks were stored, before the places are written. */
   onMarked?: () => Promise<void>;
   /** Makes the safety backup, and returns its ID. Undefined if none is wanted. */
-  save:
-    | ((standstill: Standstill | undefined, narrowed?: NarrowedData['safety']) => Promise<string>)
-    | undefined;
+  save: ((standstill: Standstill | undefined) => Promise<string>) | undefined;
   /** Writes the data. It must call `replacement.begin` before it changes a place. */
   write(replacement: Replacement): Promise<T>;
   /** Keeps exactly these backups from being pruned. */
@@ -57,7 +54,7 @@ export async function replaceData<T>(
   // An error is kept for later, because the programs must be started in any case.
   let outcome: Outcome<T>;
   try {
-    await stopAndSave(run, request, context);
+    await stopAndSave(run, request);
     const ownBackups = [request.finish?.backup, run.safetyBackup].filter((id) => id !== undefined);
     if (writesData) await request.keepBackups([...backupsOf(records.all), ...ownBackups]);
     outcome = { value: await request.write(run) };
@@ -78,11 +75,7 @@ export async function replaceData<T>(
 }
 
 /** Stops the programs and makes the safety backup. The backup decides when they stop, so that the stop is short. */
-async function stopAndSave(
-  run: ReplacementRun,
-  request: ReplaceRequest<unknown>,
-  context: RunContext,
-): Promise<void> {
+async function stopAndSave(run: ReplacementRun, request: ReplaceRequest<unknown>): Promise<void> {
   const { users, save } = request;
   if (save === undefined) return run.hold(users);
 
@@ -100,9 +93,7 @@ async function stopAndSave(
   };
   const standstill = { places: savedIds, dumps: [...dumps], begin: stopOnce };
   try {
-    const narrowed = await request.narrow?.(stopOnce, context);
-    if (narrowed !== undefined) run.narrowTo(narrowed.places);
-    run.safetyBackup = await save(isAllLive ? undefined : standstill, narrowed?.safety);
+    run.safetyBackup = await save(isAllLive ? undefined : standstill);
   } finally {
     // A cancelled backup can end while the programs are being stopped. They can be started only after that.
     await stopping?.catch(() => undefined);

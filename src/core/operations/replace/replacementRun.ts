@@ -69,7 +69,7 @@ export class ReplacementRun implements Replacement {
   constructor(
     private readonly site: DataSite,
     private readonly records: Records,
-    private plan: PlannedData &
+    private readonly plan: PlannedData &
       Pick<Writing, 'finish' | 'objects'> & { onMarked?: () => Promise<void> },
     private readonly context: RunContext,
   ) {
@@ -92,11 +92,6 @@ export class ReplacementRun implements Replacement {
     throwIfCancelled(this.context.signal);
     await this.update((record) => ({ users: mergeUsers([...record.users, ...users]) }));
     await this.site.hold(users, this.context);
-  }
-
-  /** Call it before the first place is begun, so that the marks and `back` name only these paths. */
-  narrowTo(places: Place[]): void {
-    this.plan = { ...this.plan, places };
   }
 
   async begin(id: string, access: PlaceAccess): Promise<PlaceWrite> {

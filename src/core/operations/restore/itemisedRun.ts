@@ -74,8 +74,8 @@ export class ItemisedRun {
     const { newPlan, lines } = this.checked;
     let save: MakeSafetyBackup | undefined;
     if (makeSafetyBackup !== undefined && !newPlan.needsNoSafetyBackup) {
-      save = async (...how) => {
-        this.safety = await makeSafetyBackup(...how);
+      save = async (standstill) => {
+        this.safety = await makeSafetyBackup(standstill);
         return this.safety;
       };
     }
@@ -122,7 +122,7 @@ export class ItemisedRun {
       finish: finish ? { ...sourceAddress(this.source), choices: finish } : undefined,
       onMarked: noteMarkedData,
       objects: overwrittenObjects(this.checked.newPlan.changes, data.places),
-      save: save && (async (...how) => (await save(...how)).id),
+      save: save && (async (standstill) => (await save(standstill)).id),
       write: (replacement) => this.apply({ replacement }),
       keepBackups: (ids) => keepNeededBackups(deps, ids, context),
     };

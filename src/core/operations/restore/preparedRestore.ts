@@ -1,13 +1,7 @@
 import type { ChangeResult, HostedBackup, RestoreChoices } from '../../model/model';
 import type { AnyRestorePlan } from '../../model/plan';
 import type { RecordedRestore } from '../../model/recordedRestore';
-import type {
-  RestoreCheck,
-  Standstill,
-  DatabaseChange,
-  NarrowedData,
-  ProgramAnswer,
-} from '../../ports';
+import type { RestoreCheck, Standstill, DatabaseChange, ProgramAnswer } from '../../ports';
 import type { BackupOptions } from '../backup/backupRequest';
 import type { Replaced } from './replaced';
 import type { Revert } from './revert';
@@ -45,11 +39,7 @@ export interface SafetyBackup {
   hint: string;
 }
 
-/** @param narrowed takes the place of what the plan has chosen */
-export type MakeSafetyBackup = (
-  standstill?: Standstill,
-  narrowed?: NarrowedData['safety'],
-) => Promise<SafetyBackup>;
+export type MakeSafetyBackup = (standstill?: Standstill) => Promise<SafetyBackup>;
 
 export interface RestoreOptions<Plan = AnyRestorePlan> {
   /** The plan that the user confirmed. */

@@ -118,10 +118,9 @@ async function runPrepared(
 ): Promise<RestoreResult> {
   const { plan } = prepared;
   let safety: SafetyBackup | undefined;
-  const makeSafetyBackup: MakeSafetyBackup = async (standstill, narrowed) => {
+  const makeSafetyBackup: MakeSafetyBackup = async (standstill) => {
     const earlier = safety;
-    const options = { ...prepared.safety, ...narrowed, standstill };
-    safety = await makeSafetyBackupOrFail(deps, options, context);
+    safety = await makeSafetyBackupOrFail(deps, { ...prepared.safety, standstill }, context);
     await record?.noteSafetyBackup(safety.id);
     // A restore of several databases saves before each one. The newest safety backup has the earlier databases too.
     if (earlier !== undefined) await deleteOrWarn(deps, earlier.id, context);

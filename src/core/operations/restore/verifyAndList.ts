@@ -40,6 +40,8 @@ export async function verifyAndList(
     return { ...verified, listings: await listing };
   } finally {
     copy.destroy();
+    // It may be creating a helper, which the adapter has to know when it is closed.
+    await listing;
   }
 }
 

@@ -340,10 +340,6 @@ export const swarmManifestSchema = z.object({
   only: z.array(z.object({ kind: text, name: text })).optional(),
   /** The only paths that were read of the volumes and folders, as `ls` prints them. One that is not stored did not exist. */
   files: z.array(z.string()).optional(),
-  /** As `BackupScope.otherFiles`. */
-  otherFiles: z
-    .object({ backupCreated: isoTime, checksums: z.record(z.string(), text) })
-    .optional(),
   countedTables: countedTablesSchema.optional(),
   /** How many definitions of each kind follow. */
   definitions: z.partialRecord(z.enum(DEFINITION_KINDS), count),

@@ -277,7 +277,6 @@ export async function planBackup(
       mode,
       parts: parts.filter((part) => !isEmptyPart(part, serviceParts)),
       ...defined({ only: chosen.only, files: scope?.files, countedTables: request.countedTables }),
-      ...defined({ otherFiles: scope?.otherFiles }),
       definitions: countByKind(definitions),
       ...contents.manifest,
       volumes,

@@ -14,6 +14,7 @@ import type { HelperContainers, HelperMount } from '../helperContainers/helperCo
 import { ContentSpool } from '../data/pause/contentSpool';
 import type { SqlitePause } from '../data/pause/sqlitePause';
 import type { DockerConnections } from '../cluster/connections';
+import { storeKey, type VolumeComparison } from '../cluster/preparation';
 import { lookThroughEngine } from './lookThroughEngine';
 import { SqliteFilter } from './sqliteFilter';
 import { isPermanentFailure, isVolumeFailure } from '../cluster/volumeRetries';
@@ -78,6 +79,7 @@ export class ContentCopier {
   /**
    * @param note adds a note to the backup
    * @param options.files as `SwarmManifest.files`
+   * @param options.comparisons as in `Preparation`, if the programs are stopped
    */
   constructor(
     private readonly archive: SwarmArchiveWriter,
@@ -88,6 +90,7 @@ export class ContentCopier {
     private readonly options: {
       sqlite?: SqlitePause | undefined;
       files?: string[] | undefined;
+      comparisons?: ReadonlyMap<string, VolumeComparison> | undefined;
     } = {},
   ) {}
 
@@ -248,7 +251,8 @@ export class ContentCopier {
       const paths = pathsIn(id, this.options.files);
       const readEntry = (name: string) => helpers.readEntry(container, name, signal);
       const body = paths ? tarOfPaths(paths, readEntry) : await helpers.read(container, signal);
-      for await (const chunk of body as AsyncIterable<Buffer>) {
+      const compared = this.#comparisonOf(engine, mount, id)?.observe(body);
+      for await (const chunk of compared ?? (body as AsyncIterable<Buffer>)) {
         bytes += chunk.length;
         for (const part of tar.push(chunk)) await write(reading, part);
         // While the content is buffered, nothing else reports progress.
@@ -271,6 +275,14 @@ export class ContentCopier {
         });
       keepUntilEnd(this.#removals, removal);
     }
+  }
+
+  /** Only if the engine's tar shows all of the volume. It lacks ACLs, so these would stay on equal files. */
+  #comparisonOf(engine: DockerEngine, mount: HelperMount, id: string) {
+    const { comparisons, files } = this.options;
+    if (!('volume' in mount) || mount.covered || files || this.#attributes.has(id))
+      return undefined;
+    return comparisons?.get(storeKey(engine, mount));
   }
 
   /** Adds the files that a folder's filter has held back, and ends the tar. */

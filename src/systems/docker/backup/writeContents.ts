@@ -75,6 +75,7 @@ export async function writeContents(
   const reader = new ContentCopier(archive, helpers, connections, context, note, {
     sqlite,
     files: plan.manifest.files,
+    comparisons: stop && connections.preparation.comparisons,
   });
   const live = new Map<string, string>();
   const markLive: Writing['markLive'] = (all, reason) => {

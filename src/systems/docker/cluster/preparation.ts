@@ -13,6 +13,23 @@ export interface ListedEntry {
 /** By relative names, with one character for each byte. */
 export type Listing = ReadonlyMap<string, ListedEntry>;
 
+/** What turns a volume into its backup. Paths have one character for each byte. */
+export interface VolumeDelta {
+  /** The entries of the backup to write. */
+  written: Set<string>;
+  /** What is deleted before that: the outermost newer entries, and the files that shrink. */
+  deleted: string[];
+}
+
+/** Compares a volume with the content that it will get, while the safety backup reads it. */
+export interface VolumeComparison {
+  readonly contentId: string;
+  /** From the last read, if that was complete. Undefined if the volume has to be written as a whole. */
+  readonly delta: VolumeDelta | undefined;
+  /** Passes on the engine's tar of the whole volume, whose programs must be stopped. */
+  observe(tar: AsyncIterable<Buffer>): AsyncIterable<Buffer>;
+}
+
 /** How restic reads a repository on a node. */
 export interface ResticRoute {
   /** The repository's folder, if the node sees it. */
@@ -41,6 +58,8 @@ export class Preparation {
   readonly compared = new Map<string, ComparedPlace>();
   /** The patterns for what the restore keeps in the volumes that it refills, by `storeKey`. */
   readonly keptPaths = new Map<string, readonly string[]>();
+  /** Of the volumes that a backup in one file refills, by `storeKey`. */
+  readonly comparisons = new Map<string, VolumeComparison>();
   /** By engine: the helper that measures the space for new volumes, if this machine can't see that disk. */
   readonly diskHelpers = new Map<string, SharedShell>();
   /** The contents that replace folders, or volumes with paths to keep, through the engine, by their folders in the archive. */
@@ -49,6 +68,13 @@ export class Preparation {
   readonly sparseProblems = new Map<string, Promise<string | undefined>>();
   /** As `SparseFiles.sizes`, by the folders of the contents whose holes are kept. */
   readonly sparseSizes = new Map<string, ReadonlySet<number>>();
+
+  /** Call it before a volume is written, which outdates its comparison. */
+  takeDelta(key: string, contentId: string): VolumeDelta | undefined {
+    const comparison = this.comparisons.get(key);
+    this.comparisons.delete(key);
+    return comparison?.contentId === contentId ? comparison.delta : undefined;
+  }
 
   /** Removes the helpers that keep a volume from being deleted. */
   async release(engine: string, volume: string): Promise<void> {

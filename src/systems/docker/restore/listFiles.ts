@@ -11,16 +11,18 @@ import type { DockerConnections } from '../cluster/connections';
 import { ALL_ENTRIES, EntryListings } from '../data/entryListings';
 import { KeptSelections } from '../data/keptSelections';
 import { bindDeviceOf } from '../data/folders/write/pathsInUse';
+import { VolumeListings } from './delta/volumeListings';
 import { FileSelection } from './singleFiles/savedFiles';
 
-/** As `ItemisedAdapter.listFiles`: keeps the chosen files, and lists the folders that will probably be replaced. */
+/** As `ItemisedAdapter.listFiles`: keeps the chosen files, and lists the folders and volumes that will probably be replaced. */
 export async function listFiles(
   docker: DockerConnections,
   stream: Readable,
   choices: RestoreChoices,
-  { signal }: RunContext,
+  context: RunContext,
 ): Promise<FileListings> {
   const listings = new EntryListings();
+  const volumes = new VolumeListings(docker, choices, context);
   const kept = new KeptSelections(docker.state);
   const sinks = new Map<string, ContentSink>();
   let hasHead = false;
@@ -39,28 +41,29 @@ export async function listFiles(
           // A new machine has no folders to compare, and its restore is urgent.
           const mayExist =
             conflictPolicyOf(choices, id) === 'replace' ||
-            (await docker.main(signal)).info['Containers'] !== 0;
+            (await docker.main(context.signal)).info['Containers'] !== 0;
           if (mayExist) sinks.set(folder, listings.record(id, ALL_ENTRIES));
+        } else if (volumes.wants(definition)) {
+          const drop = () => sinks.delete(folder);
+          sinks.set(folder, volumes.record(definition, drop));
         }
       }
       hasHead = true;
     },
     content(folder) {
-      const sink = sinks.get(folder);
-      return (
-        sink && {
-          write: (chunk) => sink.write(chunk),
-          async end(summary) {
-            await sink.end(summary);
-            sinks.delete(folder);
-          },
-        }
-      );
+      if (!sinks.has(folder)) return undefined;
+      return {
+        write: (chunk) => sinks.get(folder)?.write(chunk),
+        async end(summary) {
+          await sinks.get(folder)?.end(summary);
+          sinks.delete(folder);
+        },
+      };
     },
   }).finally(async () => {
     for (const sink of sinks.values()) await sink.abort?.(new Error('It was not read.'));
   });
-  return { ...listings.kept, ...kept.listings };
+  return { ...volumes.addedTo(listings.kept), ...kept.listings };
 }
 
 /** Only the plan can tell which folders a project, a stack or one of their programs brings along. */

@@ -13,7 +13,6 @@ import { withCloneLines } from './clone/cloneLines';
 import { StackClone } from './clone/stackClone';
 import { applyDatabases } from './databases/applyDatabases';
 import { planDatabases, selectsDatabases } from './databases/planDatabases';
-import { DeltaRollback } from './delta/deltaRollback';
 import { applyDumps, planDumps, selectsOnlyDumps } from './dumps/restoreDumps';
 import { moveBlockers, moveFolders } from './folders/moveFolders';
 import { withTargetPaths } from './folders/targetNames';
@@ -133,13 +132,9 @@ async function planWithWriter(
       write: (writing, applying) => applyFiles(swarm, { ...replacing(writing), changes }, applying),
     };
   }
-  const plan = await planSelection(swarm, request, context);
-  const rollback = DeltaRollback.of(swarm, request, plan);
-  if (rollback && plan.data) plan.data.narrow = (...how) => rollback.narrow(...how);
   return {
-    ...plan,
-    write: (writing, applying) =>
-      applyObjects(swarm, { ...replacing(writing), deltas: rollback?.deltas }, applying),
+    ...(await planSelection(swarm, request, context)),
+    write: (writing, applying) => applyObjects(swarm, replacing(writing), applying),
   };
 }
 

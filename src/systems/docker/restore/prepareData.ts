@@ -20,6 +20,7 @@ import { isLocalFolder } from '../inventory/volumes';
 import { TargetFolders } from './folders/targetFolders';
 import { tryWriting } from './volumes/tryWriting';
 import { keepsVolume } from './apply/targetVolume';
+import { prepareDeltas } from './delta/prepareDeltas';
 import type { ResolvedRequest } from './request';
 import { Lanes, type LaneStep } from './lanes';
 import { withShareNodes } from '../changes/shares';
@@ -34,6 +35,7 @@ export async function prepareData(
   context: RunContext,
 ): Promise<void> {
   const changes = request.changes.filter(isActiveChange);
+  swarm.preparation.comparisons.clear();
   await noteKeptPaths(swarm, { ...request, changes }, context);
   // On a new machine nothing can be lost, and reading twice would make the outage longer.
   if (changes.every(onlyAdds)) return;
@@ -167,6 +169,7 @@ async function readNeeded(
   await mapConcurrently(uploadsTo, PARALLEL_REQUESTS, async ({ engine }) =>
     tryWriting(await helpers.on(engine), context.signal),
   );
+  await prepareDeltas(swarm, request, engineFor);
   if (listings.size > 0) context.progress({ phase: 'Listing the files in the backup' });
   await listContents(backup, source.contents.values(), asTar, (folder, name, entry) =>
     listings.get(folder)?.set(name, entry),

@@ -4,7 +4,6 @@ import type { ItemisedRequest, Replacement, WriteAccess } from '../../../core/po
 import type { RestoreSource } from '../changes/model';
 import type { SavedBackup } from '../data/incremental/restore/walkBackup';
 import type { KeptSelections } from '../data/keptSelections';
-import type { VolumeDelta } from './delta/volumeDelta';
 
 /** What `openRestore` has resolved. The verification, the planner and the writer all work from this. */
 export interface ResolvedRequest extends ItemisedRequest {
@@ -20,8 +19,6 @@ export interface WriteRequest extends ResolvedRequest, WriteAccess {
   changes: readonly PlannedChange[];
   /** The backup's bytes. The writer compares what it reads with `content`. */
   stream: Readable;
-  /** By the IDs of the volumes' changes: the only files that are written. The safety backup has no others. */
-  deltas?: ReadonlyMap<string, VolumeDelta> | undefined;
 }
 
 export type ApplyRequest = WriteRequest & { replacement: Replacement };

@@ -136,7 +136,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     assert.equal(await leftoverIds(engine), '');
   });
 
-  it('saves only what differs in the large volumes of a service, and goes back', async () => {
+  it('writes only what differs in the large volumes of a service, and goes back', async () => {
     await inVolume(engine, 'data', 'yes | head -c 33M > large; echo saved > file');
     await inVolume(engine, 'uploads', 'echo saved | tee kept gone');
     const mounts = ['data', 'uploads'].map((name) => `--mount=source=${name},target=/${name}`);

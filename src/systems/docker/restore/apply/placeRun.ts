@@ -6,6 +6,7 @@ import { isRefilled } from '../../changes/decideVolume';
 import { BLOCKER_CODES, type SourceContent } from '../../changes/model';
 import { savedFolderOf } from '../../changes/savedFolder';
 import { engineId } from '../../cluster/engines';
+import { storeKey, type VolumeDelta } from '../../cluster/preparation';
 import { deleteEntries } from '../../data/folders/write/deleteEntries';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
 import type { ContentOnNode } from '../../data/incremental/restore/contentOnNode';
@@ -27,6 +28,8 @@ export class PlaceRun {
   private target: TargetFolder | undefined;
   /** With it, restic writes the content on the node. */
   private onNode: ContentOnNode | undefined;
+  /** With it, the volume's other files stay. */
+  private delta: VolumeDelta | undefined;
 
   /** @param volume is not used for a mounted folder or file */
   constructor(
@@ -36,10 +39,6 @@ export class PlaceRun {
     private readonly volume: TargetVolume,
     private readonly restic: NodeRestic,
   ) {}
-
-  private get delta() {
-    return this.run.request.deltas?.get(this.change.id);
-  }
 
   /** @returns undefined if no tar is needed @throws if the place could not be begun, or after a cancellation */
   async open(): Promise<ContentSink | undefined> {
@@ -75,6 +74,7 @@ export class PlaceRun {
     const { run, change, volume } = this;
     const { on, name } = volume;
     const { folder } = this.content;
+    const delta = run.swarm.preparation.takeDelta(storeKey(on.engine, { volume: name }), change.id);
     await volume.createForContent();
     if (change.action === 'create') {
       // Decided when the volume exists, so that the helper that decides can also write it.
@@ -83,7 +83,8 @@ export class PlaceRun {
     }
     const isEmptied = keepsVolume(change) && change.destructive === true && !volume.excluded;
     if (!isEmptied || this.onNode !== undefined) return;
-    const paths = this.delta?.deleted ?? [''];
+    this.delta = delta;
+    const paths = delta?.deleted ?? [''];
     await deleteEntries(await run.helpers.on(on.engine), { volume: name }, paths, run.context);
   }
 

@@ -35,9 +35,10 @@ export interface Selection {
 
 export const WHOLE_VOLUME: Selection = { replacesKinds: true, pick: () => true };
 
-/** @param paths with one character for each byte. Each has the type of the existing entry, if there is one */
+/** @param paths of a volume, with one character for each byte */
 export function onlyPaths(paths: ReadonlySet<string>): Selection {
-  return { replacesKinds: false, pick: ({ rawPath }) => paths.has(normalizeEntryPath(rawPath)) };
+  // No tar shows a socket, which may be where the backup has a folder.
+  return { replacesKinds: true, pick: ({ rawPath }) => paths.has(normalizeEntryPath(rawPath)) };
 }
 
 interface WriteTask {

@@ -41,11 +41,6 @@ function inspected(type: EntryState['type'], size: number): LiveFile {
   return { type, size, ...rest, inode: undefined };
 }
 
-function againIfCut<T>(read: () => Promise<T>): Promise<T> {
-  const isCut = (error: unknown) => hasCode(error, 'snapshot.truncated');
-  return retry(read, fixedPauses(isCut, { attempts: MAX_ATTEMPTS, pauseMs: 0 }));
-}
-
 interface ReadOptions {
   /** A parent folder to read instead of the path itself. */
   folder?: string;
@@ -116,15 +111,6 @@ export class VolumeFiles {
     return reply !== undefined;
   }
 
-  /** Runs work with the tar of all files, and again if the engine cuts that off. */
-  readWhole<T>(work: (tar: AsyncIterable<Buffer>) => Promise<T>): Promise<T> {
-    return againIfCut(async () => {
-      const reply = await this.open('.');
-      if (reply === undefined) throw new Error('The engine did not find the volume.');
-      return work(reply.body);
-    });
-  }
-
   private async isFolder(path: string): Promise<boolean> {
     if (!this.files.has(path) && !this.missingFolders.has(path)) await this.statFolder(path);
     if (!this.files.has(path)) this.missingFolders.add(path);
@@ -188,7 +174,8 @@ export class VolumeFiles {
       // These links point to files outside the backup or the folder. Requested alone, each is returned as a file.
       for (const path of unresolvedLinks) await this.read(path, saved);
     };
-    await againIfCut(read);
+    const isCut = (error: unknown) => hasCode(error, 'snapshot.truncated');
+    await retry(read, fixedPauses(isCut, { attempts: MAX_ATTEMPTS, pauseMs: 0 }));
   }
 
   /** @returns the hard links whose targets were not recorded */

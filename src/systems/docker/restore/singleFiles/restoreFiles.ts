@@ -58,7 +58,6 @@ import { withShareNodes } from '../../changes/shares';
 import { withTargetStorage } from '../places/targetStorage';
 import { excludedIn } from '../../archive/layout';
 import { volumeRoot } from '../contents/root';
-import { assertOtherFilesUnchanged, otherFilesLines } from './otherFiles';
 
 type Request = Pick<ItemisedRequest, 'choices'>;
 
@@ -114,7 +113,6 @@ export async function planFiles(
           items.push(
             ...lostAttributeLines([{ id, content: source.contents.get(id), on }], choices),
           );
-          items.push(...(await otherFilesLines({ id, source, choices, files })));
           items.push(...loggedFileLines(id, [...selection.paths.keys()], source));
           // A folder keeps its newer files, so it is not replaced as a whole.
           const written = own.changes
@@ -206,12 +204,7 @@ export async function applyFiles(
     const handlers: FileHandlers = {
       async open() {
         volumes = await openVolumes(swarm, source, { choices, kind: 'restore' }, context);
-        const written = [...source.contents].filter(([id]) => changesIn(id).some(isActiveChange));
-        for (const [id] of source.manifest.otherFiles ? written : []) {
-          const { files } = await volumes.open(id);
-          await assertOtherFilesUnchanged({ id, source, choices, files });
-        }
-        return new Map(written);
+        return new Map([...source.contents].filter(([id]) => changesIn(id).some(isActiveChange)));
       },
       async content(id, checked) {
         const volumeChanges = changesIn(id);

@@ -8,7 +8,7 @@ import type { LiveFiles } from './liveFiles';
 import type { SavedFiles } from './savedFiles';
 
 /** Each path takes several requests while the programs are stopped. */
-export const MAX_SAVED_PATHS = 200;
+const MAX_PATHS = 200;
 /** An incremental backup reads more than this before the stop, and stores only what has changed. */
 const MAX_BYTES_BESIDE_REPOSITORY = 256 << 20;
 
@@ -34,7 +34,7 @@ export function withOwnSafetyFiles(
   const written = saved.flatMap(writtenFiles);
   const bytes = written.reduce((sum, { liveBytes }) => sum + liveBytes, 0);
   const isSmall =
-    written.length <= MAX_SAVED_PATHS && (!isIncremental || bytes <= MAX_BYTES_BESIDE_REPOSITORY);
+    written.length <= MAX_PATHS && (!isIncremental || bytes <= MAX_BYTES_BESIDE_REPOSITORY);
   if (saved.length === 0 || !isSmall || !saved.every(canBeSavedInPart))
     return {
       places: planned.flatMap(({ place }) => place ?? []),

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { tarOfEmptyEntries, tarOfSmallFile } from '../../../../../../src/archives/tar/emptyEntries';
 import { EntryStateReader, type EntryState } from '../../../../../../src/archives/tar/entryStates';
-import { OtherFilesChecksum } from '../../../../../../src/systems/docker/restore/singleFiles/otherFiles';
-import { findDelta } from '../../../../../../src/systems/docker/restore/delta/volumeDelta';
+import { DeltaFinder } from '../../../../../../src/systems/docker/restore/delta/volumeDelta';
 
 /** A file's text, `null` for a folder, or a hard link. */
 type Volume = Record<string, string | null | { link: string }>;
@@ -26,55 +26,54 @@ function entriesOf(volume: Volume): Map<string, EntryState> {
   return entries;
 }
 
-const deltaOf = (saved: Volume, tar: Buffer) =>
-  findDelta(entriesOf(saved), Readable.from([tar]), { paths: 10, bytes: 100 }, () => undefined);
+/** Returns the difference after some reads of the volume, which must pass on their bytes. */
+async function deltaOf(saved: Volume, ...tars: Buffer[]) {
+  const finder = new DeltaFinder('data', entriesOf(saved), { deletions: 9, writtenBytes: 100 });
+  for (const tar of tars) assert.deepEqual(await buffer(finder.observe(Readable.from([tar]))), tar);
+  return finder.delta;
+}
 
 describe('The difference between a volume and its backup', () => {
   const saved = { a: null, 'a/same': 'x', 'a/other': 'old', b: null, 'b/same': 'x' };
+  const live = { ...saved, 'a/other': 'new' };
 
   it('has the files that differ and their folders, and deletes what is newer or shrinks', async () => {
-    const live = { ...saved, 'a/other': 'longer', c: null, 'c/new': 'x' };
-    const delta = await deltaOf({ ...saved, gone: 'x' }, tarOf(live));
-    assert.deepEqual(delta, {
+    const grown = { ...saved, 'a/other': 'longer', c: null, 'c/new': 'x' };
+    assert.deepEqual(await deltaOf({ ...saved, gone: 'x' }, tarOf(grown)), {
       written: new Set(['a/other', 'gone', 'a', '']),
       deleted: ['a/other', 'c'],
-      changed: new Map([
-        ...['a/other', 'c/new', 'gone'].map((path) => [path, false] as const),
-        ...['', 'a', 'c'].map((path) => [path, true] as const),
-      ]),
+    });
+  });
+
+  it('deletes a newer folder, and the newer log of a database', async () => {
+    assert.deepEqual(await deltaOf(saved, tarOf({ ...saved, 'a/other-wal': 'x', c: null })), {
+      written: new Set(['a', '']),
+      deleted: ['a/other-wal', 'c'],
     });
   });
 
   const many = Object.fromEntries([...'0123456789'].map((name) => [name, '']));
-  const whole: [string, Volume][] = [
-    ['a hard link', { twin: { link: './b/same' } }],
-    ['a folder in the place of a file', { 'a/same': null }],
-    ['a name that is not UTF-8', { 'caf\xe9': 'x' }],
-    ['a database server', { 'b/PG_VERSION': '18' }],
-    ['a log of a changed SQLite database', { 'a/other-wal': 'x' }],
-    ['many paths', many],
-    ['many bytes', { large: 'x'.repeat(100) }],
+  const twin = { twin: { link: './b/same' } };
+  const whole: [string, inBackup: Volume, inVolume: Volume][] = [
+    ['a new hard link', {}, twin],
+    ['a deleted hard link', twin, {}],
+    ['a folder in the place of a file', {}, { 'a/same': null }],
+    ['a new name that is not UTF-8', {}, { 'caf\xe9': 'x' }],
+    ['a saved file without its folder', { 'c/file': 'x' }, {}],
+    ['many deletions', {}, many],
+    ['many bytes to write', { large: 'x'.repeat(100) }, {}],
   ];
-  for (const [title, more] of whole) {
+  for (const [title, inBackup, inVolume] of whole) {
     it(`is not used with ${title}`, async () => {
-      const live = { ...saved, 'a/other': 'new' };
       assert.ok(await deltaOf(saved, tarOf(live)));
-      assert.equal(await deltaOf(saved, tarOf({ ...live, ...more })), undefined);
+      const tar = tarOf({ ...live, ...inVolume });
+      assert.equal(await deltaOf({ ...saved, ...inBackup }, tar), undefined);
     });
   }
 
-  it('is not used if only folders differ', async () => {
-    assert.equal(await deltaOf(saved, tarOf({ ...saved, c: null })), undefined);
-  });
-
-  it('is not taken from a tar that is cut off', async () => {
-    const cut = tarOf({ ...saved, 'a/other': 'new' }).subarray(0, -END.length);
-    await assert.rejects(deltaOf(saved, cut), { code: 'snapshot.truncated' });
-  });
-
-  it('leaves a checksum of the other files that later releases can compare', () => {
-    const others = new OtherFilesChecksum(['a/other']);
-    for (const entry of entriesOf({ ...saved, 'a/other-wal': 'x' })) others.add(...entry);
-    assert.equal(others.hex, 'f2a9f47311e1c5ae9aeaa6871ea274a35eb82698d3d17f1320caef3fcb2b6922');
+  it('is taken only from the last read, and not if that was cut off', async () => {
+    const cut = tarOf({ ...live, newer: 'x' }).subarray(0, -END.length);
+    assert.equal(await deltaOf(saved, tarOf(live), cut), undefined);
+    assert.deepEqual(await deltaOf(saved, cut, tarOf(live)), await deltaOf(saved, tarOf(live)));
   });
 });
