@@ -41,11 +41,11 @@ export class AesCfbDecipher {
   }
 }
 
-/** Both buffers must begin at a multiple of four bytes. */
+/** Both buffers must begin at a multiple of eight bytes. */
 function xorInto(target: Buffer, source: Buffer): void {
-  const count = target.length / 4;
-  const targetWords = new Int32Array(target.buffer, target.byteOffset, count);
-  const sourceWords = new Int32Array(source.buffer, source.byteOffset, count);
+  const count = target.length / 8;
+  const targetWords = new BigInt64Array(target.buffer, target.byteOffset, count);
+  const sourceWords = new BigInt64Array(source.buffer, source.byteOffset, count);
   for (let at = 0; at < count; at++)
-    targetWords[at] = (targetWords[at] ?? 0) ^ (sourceWords[at] ?? 0);
+    targetWords[at] = (targetWords[at] ?? 0n) ^ (sourceWords[at] ?? 0n);
 }

@@ -30,9 +30,9 @@ function encrypt(stream, bytes) {
 }
 
 function xorInto(target, source) {
-  const count = target.length / 4;
-  const targetWords = new Int32Array(target.buffer, target.byteOffset, count);
-  const sourceWords = new Int32Array(source.buffer, source.byteOffset, count);
+  const count = target.length / 8;
+  const targetWords = new BigInt64Array(target.buffer, target.byteOffset, count);
+  const sourceWords = new BigInt64Array(source.buffer, source.byteOffset, count);
   for (let at = 0; at < count; at++) targetWords[at] ^= sourceWords[at];
 }
 
