@@ -8,6 +8,7 @@ import { MixedVolume } from '../support/swarm/mixedVolume';
 import { measureCommand } from './measure';
 
 export const VOLUME = 'volume/bench/data';
+export const PASSPHRASE = 'a long made-up passphrase';
 
 /** An engine with one volume, which both restic and the command line back up. */
 export class Site {
@@ -22,7 +23,7 @@ export class Site {
     this.env = {
       HOME: at.folder,
       CLUSTER_BACKUP_CONFIG: at.config,
-      PASSPHRASE: 'a long made-up passphrase',
+      PASSPHRASE,
       RESTIC_PASSWORD: 'made up',
       RESTIC_REPOSITORY: join(at.folder, 'direct'),
     };

@@ -20,6 +20,8 @@ export interface SampleBackupOptions {
   incomplete?: string[];
   /** Encrypts it. */
   passphrase?: string;
+  /** Replaces the small snapshot. */
+  snapshot?: Buffer;
 }
 
 /** Returns a small Consul snapshot, whole or cut off. The editor reads backups in the background, and records damage. */
@@ -46,11 +48,12 @@ export async function writeSampleBackup(
     label,
     incomplete,
     passphrase,
+    snapshot,
   }: SampleBackupOptions,
 ): Promise<Manifest> {
   const folder = join(backupFolder, cluster);
   const id = ulid(created.getTime());
-  const content = await sampleSnapshot(created.toISOString(), check === 'ok');
+  const content = snapshot ?? (await sampleSnapshot(created.toISOString(), check === 'ok'));
   const bytes = passphrase === undefined ? content : await encrypt(content, passphrase);
   const sumOf = (data: Buffer) => createHash('sha256').update(data).digest('hex');
   const at = created.toISOString();
