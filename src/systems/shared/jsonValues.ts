@@ -1,6 +1,7 @@
-import { parse, stringify } from 'lossless-json';
+import { stringify } from 'lossless-json';
+import { parseExact } from './exactJson';
 
-/** JSON as `lossless-json` reads it: integers beyond 2^53 are bigints. */
+/** JSON as `parseExact` reads it: integers beyond 2^53 are bigints. */
 export type Json = string | number | bigint | boolean | null | Json[] | JsonObject;
 export interface JsonObject {
   [key: string]: Json;
@@ -90,15 +91,10 @@ export function toJson(value: unknown): string {
 /**
  * Reads JSON; integers beyond 2^53 become bigints.
  *
- * @throws SyntaxError
+ * @throws SyntaxError, or a RangeError if it is nested too deeply to be copied
  */
 export function fromJson(text: string): unknown {
-  return parse(text, undefined, {
-    parseNumber: (number) =>
-      /^-?\d+$/.test(number) && !Number.isSafeInteger(Number(number))
-        ? BigInt(number)
-        : Number(number),
-  });
+  return cloneJson(parseExact(text) as Json);
 }
 
 /** Whether the value is null, or an empty string, array or object. */

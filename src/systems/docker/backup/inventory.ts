@@ -31,9 +31,9 @@ export async function inventoryOf(
   const { manifest } = plan;
   const idOf = ({ kind, node, name }: (typeof manifest.left)[number]) =>
     [kind, node, name].filter((part) => part !== undefined).join('/');
-  const places = [...plan.definitions.map(({ id }) => id), ...manifest.left.map(idOf)];
+  const ids = [...plan.definitions.map(({ id }) => id), ...manifest.left.map(idOf)];
   const stored: Record<string, Amount> = {
-    ...stackAmounts(plan.definitions, places, plan.serviceUses.stored),
+    ...stackAmounts(plan.definitions, ids, plan.serviceUses.stored),
     ...amounts,
   };
   for (const [id, services] of plan.serviceUses.stored)

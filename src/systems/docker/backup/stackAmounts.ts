@@ -12,13 +12,14 @@ type Uses = ReadonlyMap<string, readonly ServiceUse[]>;
 /**
  * Counts the members of each stack. A project that is down still has its volumes, but no containers and no Compose files.
  *
- * @param places the IDs of all volumes and folders, also of those that were not read
+ * @param ids those of all objects, also of the volumes and folders that were not read
  */
 export function stackAmounts(
   definitions: readonly Definition[],
-  places: readonly string[],
+  ids: readonly string[],
   uses: Uses,
 ): Record<string, Amount> {
+  const places = ids.filter((id) => id.startsWith('volume/') || id.startsWith('folder/'));
   const stacks: Record<string, Amount> = {};
   for (const definition of definitions) {
     const { kind, stack } = definition;
@@ -60,7 +61,7 @@ function needsOf(service: Definition, places: readonly string[]): string[] {
     const [kind, , ...names] = id.split('/');
     const name = names.join('/');
     if (kind === 'volume') return volumes.some((source) => mountMatchesVolume(source, name));
-    return kind === 'folder' && folders.some(({ source }) => `${source}/`.startsWith(`/${name}/`));
+    return folders.some(({ source }) => `${source}/`.startsWith(`/${name}/`));
   };
   const secrets = listAt(service.value, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Secrets');
   return [

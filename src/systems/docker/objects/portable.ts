@@ -212,7 +212,7 @@ function portableBody({ kind, node }: Definition, value: JsonObject, names: Name
 export function portable(definition: Definition, names: NameMap): PortableDefinition {
   const { kind, name, node } = definition;
   const value = cloneJson(definition.value as JsonObject) as JsonObject;
-  const body = withSortedKeys(cloneJson(portableBody(definition, value, names))) as JsonObject;
+  const body = withSortedKeys(portableBody(definition, value, names)) as JsonObject;
   const created = kind === 'secret' ? textAt(value, 'CreatedAt') : undefined;
   return { kind, name, ...defined({ node, created }), body };
 }

@@ -96,7 +96,8 @@ export type ComposeResult = { yaml: string } | { loss: string[] };
 
 const PREDEFINED_NETWORKS = new Set(['bridge', 'host', 'none']);
 
-const stackOf = ({ body }: PortableDefinition): unknown => objectAt(body, 'Labels')[STACK_LABEL];
+const stackOf = ({ kind, value }: Definition) =>
+  textAt(kind === 'service' ? value.Spec : value, 'Labels', STACK_LABEL);
 
 /** Lists the stack's networks that no service uses. Deploying would not create them. */
 function unusedNetworks(
@@ -147,11 +148,12 @@ function externalNames(kind: string, section: ComposeSection): string[] {
  */
 export function composeOf(stack: string, definitions: readonly Definition[]): ComposeResult {
   const names = nameMapOf(definitions);
-  const all = definitions
+  const members = definitions
+    .filter((definition) => stackOf(definition) === stack)
     .map((definition) => withOriginalSpelling(portable(definition, names), definition, names))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const ofKind = (kind: Definition['kind']): PortableDefinition[] =>
-    all.filter((one) => one.kind === kind && stackOf(one) === stack);
+    members.filter((member) => member.kind === kind);
   const losses: string[] = [];
   const sections: Sections = {
     networks: new ComposeSection(stack),

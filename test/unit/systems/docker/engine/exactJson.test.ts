@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { parseExact, stringifyExact } from '../../../../../src/systems/shared/exactJson';
+import { fromJson } from '../../../../../src/systems/shared/jsonValues';
 import { parseEngineMessage } from '../../../../../src/systems/docker/engine/apiText';
 import { parseBundleHost } from '../../../../../src/systems/docker/engine/dockerFiles';
 
@@ -30,6 +31,20 @@ describe('the JSON parser for engine responses', () => {
     const value = parseExact('{"__proto__":{"x":18446744073709551615}}') as object;
     assert.equal((value as { x?: unknown }).x, undefined);
     assert.deepEqual(Object.keys(value), ['__proto__']);
+  });
+});
+
+describe('the JSON parser for definitions in a backup', () => {
+  it('needs little more memory than a long text has', () => {
+    const text = JSON.stringify({ Data: 'x'.repeat(4e6) });
+    const before = process.memoryUsage().heapUsed;
+    const value = fromJson(text) as { Data: string };
+    assert.ok(process.memoryUsage().heapUsed - before < 20e6);
+    assert.equal(value.Data.length, 4e6);
+  });
+
+  it('refuses nesting that later steps could not follow', () => {
+    assert.throws(() => fromJson('['.repeat(100_000) + ']'.repeat(100_000)), RangeError);
   });
 });
 

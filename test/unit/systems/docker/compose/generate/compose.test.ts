@@ -181,6 +181,21 @@ describe('a stack as a Compose file', () => {
     assert.deepEqual([deploy.mode, deploy.replicas], ['replicated-job', 3]);
   });
 
+  it('does not convert the services of other stacks', () => {
+    let reads = 0;
+    const Spec = {
+      Labels: { 'com.docker.stack.namespace': 'blog' },
+      get TaskTemplate() {
+        reads++;
+        return {};
+      },
+    };
+    const other = { id: 'service/blog_web', kind: 'service', name: 'blog_web' } as const;
+    const written = composeOf('shop', [...read(), { ...other, stack: 'blog', value: { Spec } }]);
+    assert.deepEqual(written, { yaml: yaml() });
+    assert.equal(reads, 0);
+  });
+
   it('reports a stack that does not exist', () => {
     assert.deepEqual(composeOf('nothing', read()), {
       loss: ['stack nothing: (it has no service)'],
