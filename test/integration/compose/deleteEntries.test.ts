@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { HelperContainers } from '../../../src/systems/docker/helperContainers/helperContainers';
 import { openEngine } from '../../../src/systems/docker/engine/client';
 import { parseDockerConnection } from '../../../src/systems/docker/engine/connectionFields';
@@ -68,6 +69,22 @@ describe('Docker: changing a machine’s folders without running a container', f
     } finally {
       await onMachine('umount data/a/disk');
     }
+  });
+
+  it('deletes many files through several containers, and a folder with one request', async () => {
+    const files = Array.from({ length: 30 }, (_, at) => `file${at}`);
+    await machine.sh(`mkdir -p many/sub; cd many
+      for name in kept sub/a sub/b ${files.join(' ')}; do echo x > $name; done`);
+    const writes = mock.method(helpers, 'write');
+    const paths = ['sub/a', 'sub', ...files, 'sub/b'];
+    await deleteEntries(helpers, { folder: machine.path('many') }, paths, context()).finally(() =>
+      writes.mock.restore(),
+    );
+    assert.equal(await machine.sh('ls -A many'), 'kept\n');
+    const containers = writes.mock.calls.map((call) => call.arguments[0]);
+    assert.equal(containers.length, files.length + 1);
+    assert.ok(new Set(containers).size > 1);
+    assert.equal(await machine.engine.docker('volume', 'ls', '-q'), '');
   });
 
   it('empties a volume that a container mounts', async () => {

@@ -5,8 +5,11 @@
  */
 import { Readable } from 'node:stream';
 import type { RunContext } from '../../../../../core/ports';
+import { mapConcurrently } from '../../../../../core/util/concurrent';
 import { truncatedListText } from '../../../../../text/figures';
 import { HELPER_MOUNT, type HelperContainers } from '../../../helperContainers/helperContainers';
+import { PARALLEL_REQUESTS } from '../../../helperContainers/pathContainers';
+import { parentFolders } from '../../../objects/folders/folder';
 import { EngineStatusError } from '../../../engine/errors';
 import { tarOfEmptyEntries } from '../../../../../archives/tar/emptyEntries';
 import { normalizeEntryPath } from '../../../../../archives/tar/entryStates';
@@ -15,6 +18,8 @@ import { TarReader } from '../../../../../archives/tar/tarReader';
 
 /** The time that an engine gets to delete a folder with all its files. */
 const DELETE_TIMEOUT_SECONDS = 3600;
+/** For fewer paths, creating another container takes longer than it saves. */
+const PATHS_PER_CONTAINER = 10;
 
 /** A volume, or an existing folder of the engine's machine. */
 export type Store = { volume: string } | { folder: string };
@@ -37,24 +42,52 @@ export async function deleteEntries(
   const name = 'folder' in store ? store.folder : `the volume ${store.volume}`;
   const mount = 'folder' in store ? { ...store, isIsolated: true } : store;
   const stayed: string[] = [];
-  await helpers.use({ ...mount, writable: true }, signal, async (container) => {
-    for (const [done, path] of paths.entries()) {
-      progress({ phase: `Deleting files in ${name}`, done, total: paths.length, unit: 'records' });
-      const tar = tarOfEmptyEntries([{ path: `${HELPER_MOUNT}/${path}`, link: 'missing' }]);
-      await helpers
-        .write(container, Readable.from([tar]), { timeout: DELETE_TIMEOUT_SECONDS, signal })
-        .catch((error: unknown) => {
-          if (!(error instanceof EngineStatusError)) throw error;
-        });
-      const rest = await helpers.readEntry(container, path, signal);
-      if (rest !== undefined && (await containsData(rest))) stayed.push(path);
+  const waiting = outermost(paths);
+  const total = waiting.length;
+  let done = 0;
+  const deleteWaiting = async (container: string) => {
+    for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
+      progress({ phase: `Deleting files in ${name}`, done: done++, total, unit: 'records' });
+      if (!(await deleteEntry(helpers, container, path, signal))) stayed.push(path);
     }
-  });
+  };
+  // The engine mounts the store for each request, and serves one request of a container at a time.
+  const containers = Math.min(PARALLEL_REQUESTS, Math.ceil(total / PATHS_PER_CONTAINER));
+  await mapConcurrently(Array.from({ length: containers }), containers, () =>
+    helpers
+      .use({ ...mount, writable: true }, signal, deleteWaiting)
+      // After a failure, the other containers stop too.
+      .finally(() => waiting.splice(0)),
+  );
   if (stayed.length === 0) return;
-  const names = stayed.map((path) => Buffer.from(path, 'latin1').toString() || 'its files');
+  const names = stayed.sort().map((path) => Buffer.from(path, 'latin1').toString() || 'its files');
   throw new Error(
     `In ${name}, the engine did not delete ${truncatedListText(names, 3)}. Delete this by hand, and restore again.`,
   );
+}
+
+/** A request for a path in a folder that was just deleted would create that folder again. */
+function outermost(paths: readonly string[]): string[] {
+  const all = new Set(paths);
+  if (all.has('')) return [''];
+  return [...all].filter((path) => !parentFolders(path).some((folder) => all.has(folder)));
+}
+
+/** @returns whether its data is gone */
+async function deleteEntry(
+  helpers: HelperContainers,
+  container: string,
+  path: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const tar = tarOfEmptyEntries([{ path: `${HELPER_MOUNT}/${path}`, link: 'missing' }]);
+  await helpers
+    .write(container, Readable.from([tar]), { timeout: DELETE_TIMEOUT_SECONDS, signal })
+    .catch((error: unknown) => {
+      if (!(error instanceof EngineStatusError)) throw error;
+    });
+  const rest = await helpers.readEntry(container, path, signal);
+  return rest === undefined || !(await containsData(rest));
 }
 
 /** Reports the entries of an engine's tar with their normalized paths. */
