@@ -1,14 +1,8 @@
 import { isClusterBackupError } from '../errors';
-import type {
-  Contents,
-  EncryptedTempFile,
-  FileVisitor,
-  ReadPlainRanges,
-  SnapshotFormat,
-} from '../ports';
+import type { Contents, EncryptedTempFile, ReadPlainRanges, SnapshotFormat } from '../ports';
 import { CheckedWalk } from './checkedWalk';
 import type { OpenDataReader } from './data/repositoryFiles';
-import { ObjectRecords } from './objectRecords';
+import { ObjectRecords, type RecordOptions } from './objectRecords';
 
 /** Verifies a backup, and makes its objects a tree to browse. */
 export class ContentsReader extends CheckedWalk {
@@ -16,18 +10,15 @@ export class ContentsReader extends CheckedWalk {
 
   /**
    * @param plain reads the backup's files later
-   * @param files also gets the files, so that they need not be read again
-   * @param keepsRaw for a search: see `RawRecord`
    * @throws `core.unsupported` if the format has no walker
    */
   constructor(
     format: SnapshotFormat,
     tempFile: EncryptedTempFile,
     plain: ReadPlainRanges,
-    files?: FileVisitor,
-    keepsRaw?: boolean,
+    options?: RecordOptions,
   ) {
-    const records = new ObjectRecords(tempFile, plain, files, keepsRaw);
+    const records = new ObjectRecords(tempFile, plain, options);
     super(format, records);
     this.#records = records;
   }

@@ -42,6 +42,16 @@ interface StoredRecord {
   end: number;
 }
 
+/** What a search needs from a walk. */
+export interface RecordOptions {
+  /** Also gets the files, so that they need not be read again. */
+  files?: FileVisitor | undefined;
+  /** Keeps the raw records. */
+  raw?: boolean | undefined;
+  /** Leaves out all other objects, except files and the objects of raw records. */
+  only?: Pick<ReadonlySet<string>, 'has'> | undefined;
+}
+
 /** Stores the objects of a walk in a temporary file. Only their paths stay in memory. */
 export class ObjectRecords implements ObjectVisitor {
   readonly #index = new PathIndex();
@@ -59,30 +69,26 @@ export class ObjectRecords implements ObjectVisitor {
   #extents: Extent[] = [];
   /** The offsets of the records of hard links. */
   readonly #hardLinks: number[] = [];
+  /** The last object, if it was left out. */
+  #leftOut: WalkedObject | undefined;
 
-  /** @param listener also gets the files */
   constructor(
     private readonly tempFile: EncryptedTempFile,
     plain: ReadPlainRanges,
-    private readonly listener?: FileVisitor,
-    keepsRaw = false,
+    private readonly options: RecordOptions = {},
   ) {
-    this.raw = keepsRaw ? (record) => this.#addRaw(record) : undefined;
+    this.raw = options.raw ? (record) => this.#addRaw(record) : undefined;
     this.#readRanges = withGzipPieces(plain);
   }
 
-  object(object: WalkedObject, index = this.#index): void {
-    const { value, masked, original } = object;
-    this.#add(
-      describeValue(object),
-      [value, masked, original].filter((one) => one !== undefined),
-      index,
-    );
+  object(object: WalkedObject): void {
+    this.#leftOut = this.options.only?.has(object.path) === false ? object : undefined;
+    if (this.#leftOut === undefined) this.#addValue(object, this.#index);
   }
 
   fileBytes(bytes: Buffer, at: number | undefined, piece?: GzipPiece): void {
     addExtent(this.#extents, { length: bytes.length, at, piece });
-    this.listener?.fileBytes(bytes, at, piece);
+    this.options.files?.fileBytes(bytes, at, piece);
   }
 
   file(file: WalkedFile): void {
@@ -90,7 +96,7 @@ export class ObjectRecords implements ObjectVisitor {
     this.#add({ ...file, extents: this.#extents }, []);
     this.#extents = [];
     this.#fileBytes += file.size;
-    this.listener?.file(file);
+    this.options.files?.file(file);
   }
 
   /** Call it after the last object. */
@@ -144,7 +150,14 @@ export class ObjectRecords implements ObjectVisitor {
   #addRaw({ path, isUndecoded, ...record }: RawRecord): void {
     if (isUndecoded) this.#undecoded.push(path);
     if (record.value.length === 0) return;
-    this.object({ ...record, path: RAW_FOLDER + path, kind: RAW_KIND }, this.#rawIndex);
+    if (this.#leftOut?.path === path) this.#addValue(this.#leftOut, this.#index);
+    this.#addValue({ ...record, path: RAW_FOLDER + path, kind: RAW_KIND }, this.#rawIndex);
+  }
+
+  #addValue(object: WalkedObject, index: PathIndex): void {
+    const { value, masked, original } = object;
+    const values = [value, masked, original].filter((one) => one !== undefined);
+    this.#add(describeValue(object), values, index);
   }
 
   #add(record: AnyRecord, values: Buffer[], index = this.#index): void {

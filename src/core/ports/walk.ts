@@ -43,7 +43,7 @@ export interface FileVisitor {
 
 /**
  * A part of a backup that is searched, but neither listed nor compared, such as a status or an earlier version. If it
- * belongs to an object, it has that object's path, and may repeat its value.
+ * belongs to an object, it follows that object directly, has its path, and may repeat its value.
  */
 export interface RawRecord extends Pick<WalkedObject, 'path' | 'value' | 'isSecret' | 'masked'> {
   /** The backup has more of it, encrypted or compressed. A search names it as not searched. */

@@ -1,8 +1,9 @@
 import { isInRepository } from '../contents/data/lookUp';
+import type { RecordOptions } from '../contents/objectRecords';
 import { versionsOf } from '../history/objectHistory';
 import { type ErrorInfo, throwIfCancelled, toErrorInfo } from '../errors';
 import type { IndexedBackup, Span } from '../index/table';
-import type { Contents, ContentsObject, FileVisitor, Progress } from '../ports';
+import type { Contents, ContentsObject, Progress } from '../ports';
 import { searchDataFile, skipReasonOf, StreamedFilesSearch } from './fileSearch';
 import { searchGuarded } from './guardedSearch';
 import { type SearchedBackup, Timeline } from './periods';
@@ -33,7 +34,7 @@ export interface SearchableBackups {
   /** Reads a backup for its values. It is in the index when `use` is called. */
   read(
     id: string,
-    files: FileVisitor,
+    wanted: Pick<RecordOptions, 'files' | 'only'>,
     use: (contents: Contents, progress?: Progress) => Promise<void>,
   ): Promise<void>;
 }
@@ -164,15 +165,12 @@ export class HistorySearch {
     const { needle, outcomes, query } = this;
     const files = new StreamedFilesSearch(needle, query.secrets);
     const matching: IndexedObject[] = [];
+    // A backup that is not in the index yet needs all its objects for that.
+    const isIndexed = this.source.indexed().some((backup) => backup.id === id);
+    const known = isIndexed ? this.unsearchedIn(id, candidates()) : undefined;
     let newRaw: string[] | undefined;
     const search = async (contents: Contents, progress: Progress = () => undefined) => {
-      const at = this.source.indexed().findIndex((backup) => backup.id === id);
-      const wanted = new Map<string, { candidate: IndexedObject; key: string }>();
-      for (const candidate of candidates()) {
-        const span = candidate.spans.find(({ first, last }) => first <= at && at <= last);
-        const key = span && versionKey(candidate.path, span);
-        if (key !== undefined && !outcomes.has(key)) wanted.set(candidate.path, { candidate, key });
-      }
+      const wanted = known ?? this.unsearchedIn(id, candidates());
       const context = { signal: this.signal, progress };
       if (wanted.size > 0) await contents.data?.list('', context);
       const record = (path: string, outcome: SearchOutcome) => {
@@ -202,7 +200,7 @@ export class HistorySearch {
     try {
       await (query.by === 'path'
         ? this.source.addToIndex(id)
-        : this.source.read(id, files, search));
+        : this.source.read(id, { files, only: known }, search));
     } catch (error) {
       throwIfCancelled(this.signal);
       this.unread.push({ id, error: toErrorInfo(error) });
@@ -210,6 +208,19 @@ export class HistorySearch {
     if (this.raw && newRaw?.length)
       await this.send(this.raw.matches(this.source.indexed(), this.timeline(), newRaw), false);
     return matching;
+  }
+
+  /** Returns the versions in an indexed backup that were not searched yet, by path. */
+  private unsearchedIn(id: string, candidates: readonly IndexedObject[]) {
+    const at = this.source.indexed().findIndex((backup) => backup.id === id);
+    const versions = new Map<string, { candidate: IndexedObject; key: string }>();
+    for (const candidate of candidates) {
+      const span = candidate.spans.find(({ first, last }) => first <= at && at <= last);
+      const key = span && versionKey(candidate.path, span);
+      if (key !== undefined && !this.outcomes.has(key))
+        versions.set(candidate.path, { candidate, key });
+    }
+    return versions;
   }
 
   /** Returns undefined for a file that has to be read from its repository. */

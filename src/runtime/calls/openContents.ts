@@ -1,13 +1,8 @@
 import { join } from 'node:path';
 import { ContentsReader } from '../../core/contents/contentsReader';
+import type { RecordOptions } from '../../core/contents/objectRecords';
 import { fromErrorInfo } from '../../core/errors';
-import type {
-  Contents,
-  DecryptionSecrets,
-  EncryptedTempFile,
-  FileVisitor,
-  RunContext,
-} from '../../core/ports';
+import type { Contents, DecryptionSecrets, EncryptedTempFile, RunContext } from '../../core/ports';
 import type { SourceRef } from '../storage/sourceRef';
 import { formatOfSource } from '../cluster/sourceFormat';
 import { createPlainBytesReader } from '../reading/decryptedBytes';
@@ -24,13 +19,9 @@ export interface OpenContents {
 
 type Folders = Pick<OperationsOptions, 'state'>;
 
-interface ReadOptions {
+interface ReadOptions extends RecordOptions {
   /** Also opens a damaged backup. */
   damaged?: boolean | undefined;
-  /** Gets the content of files while they are read. */
-  files?: FileVisitor;
-  /** Keeps the raw records, for a search. */
-  raw?: boolean;
 }
 
 /** Reads with temporary files, which last until the caller closes the result. */
@@ -53,14 +44,14 @@ export function openBackupContents(
   decryption: DecryptionSecrets,
   folders: Folders,
   context: RunContext,
-  { damaged = false, files, raw }: ReadOptions = {},
+  { damaged = false, ...options }: ReadOptions = {},
 ) {
   return withTempFiles(folders, (openTempFile) =>
     readSource(source, context, async (stored) => {
-      files?.restart?.();
+      options.files?.restart?.();
       const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
       const format = await formatOfSource(stored);
-      const reader = new ContentsReader(format, openTempFile(), plain, files, raw);
+      const reader = new ContentsReader(format, openTempFile(), plain, options);
       const { error } = await readToEnd(stored, decryption, reader, context);
       if (error !== undefined && !damaged) throw fromErrorInfo(error);
       const contents = await reader.contents(openDataOrCopy(stored, source, decryption, context));

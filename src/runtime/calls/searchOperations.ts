@@ -106,10 +106,10 @@ export function createSearchOperations({ options }: Runtime) {
         const target = backup && index.targetFor(backup);
         await addToIndex(id, await readListing(ref, decryption, reading, { target }));
       },
-      async read(id, files, use) {
+      async read(id, wanted, use) {
         const { ref, reading } = start(id);
         const { contents, close } = await openBackupContents(ref, decryption, options, reading, {
-          files,
+          ...wanted,
           raw: true,
         });
         try {

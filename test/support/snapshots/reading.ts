@@ -53,7 +53,7 @@ export function memoryReader(
   const plain: ReadPlainRanges = async (ranges) => {
     for await (const { from, into } of ranges) into.set(bytes.subarray(from, from + into.length));
   };
-  return new ContentsReader(format, memoryTempFile(), plain, undefined, keepsRaw);
+  return new ContentsReader(format, memoryTempFile(), plain, { raw: keepsRaw });
 }
 
 /** An unencrypted in-memory replacement for the encrypted temporary file. */

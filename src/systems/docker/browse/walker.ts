@@ -100,13 +100,14 @@ class SwarmWalker {
     const { manifest, summary, head } = this.#reader;
     const state = new SwarmState(this.#definitions, manifest);
     for (const definition of state.definitions) {
+      const secret = head.secrets.get(definition.id);
       // A mounted folder consists of its files.
-      if (definition.kind === 'folder') continue;
-      const value = head.secrets.get(definition.id);
-      this.visitor.object(definitionObject(definition, state.names, value));
+      if (definition.kind !== 'folder')
+        this.visitor.object(definitionObject(definition, state.names, secret));
+      this.visitor.raw?.(definitionRecord(definition, secret));
     }
     const { raw } = this.visitor;
-    if (raw !== undefined) for (const record of this.#rawRecords()) raw(record);
+    if (raw !== undefined) for (const record of this.#otherRecords()) raw(record);
     if (manifest === undefined) return { model: state };
     const coverage = coverageOf(manifest, summary, this.#definitions);
     const data =
@@ -115,17 +116,8 @@ class SwarmWalker {
   }
 
   /** The Compose files of stacks are left out, because they are generated from the definitions. */
-  *#rawRecords(): Generator<RawRecord> {
-    const { manifest, summary, head } = this.#reader;
-    for (const definition of this.#definitions) {
-      const path = pathName(Buffer.from(definition.id));
-      const record = jsonRecord(path, definition.value);
-      // The object shows binary data in Base64.
-      const secret = head.secrets.get(definition.id);
-      const data = secret ?? Buffer.from(textAt(definition.value, 'Spec', 'Data') ?? '', 'base64');
-      const value = Buffer.concat([record.value, data]);
-      yield { path, value, masked: secret && maskBytes(record.value) };
-    }
+  *#otherRecords(): Generator<RawRecord> {
+    const { manifest, summary } = this.#reader;
     if (manifest !== undefined) yield jsonRecord(MANIFEST_MEMBER, manifest);
     if (summary !== undefined) yield jsonRecord(SUMMARY_MEMBER, summary);
     const images = (manifest?.images ?? []).map(({ name }) => `image/${name}`);
@@ -158,6 +150,13 @@ function definitionObject(definition: Definition, names: NameMap, secret?: Buffe
   const shown = secret === undefined ? text : `${withValue(described, MASK)}\n`;
   const base = definition.kind === 'secret' ? Buffer.from(`${described}\n`) : undefined;
   return { ...named, ...textValue(text, shown), base };
+}
+
+function definitionRecord(definition: Definition, secret: Buffer | undefined): RawRecord {
+  const { path, value } = jsonRecord(pathName(Buffer.from(definition.id)), definition.value);
+  // The object shows binary data in Base64.
+  const data = secret ?? Buffer.from(textAt(definition.value, 'Spec', 'Data') ?? '', 'base64');
+  return { path, value: Buffer.concat([value, data]), masked: secret && maskBytes(value) };
 }
 
 function jsonRecord(path: string, value: object): RawRecord {

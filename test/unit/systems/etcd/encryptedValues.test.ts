@@ -53,7 +53,7 @@ describe('A value that Kubernetes has encrypted', () => {
     await writeFile(config, JSON.stringify({ resources: [{ providers: [{ aescbc: { keys } }] }] }));
     const stored = { key, value, createRevision: 1, modRevision: 1, lease: 0n };
     const object = (await loadDecoder({ CLUSTER_BACKUP_ENCRYPTION_CONFIG: config }))(stored);
-    const records = new ObjectRecords(memoryTempFile(), () => Promise.resolve(), undefined, true);
+    const records = new ObjectRecords(memoryTempFile(), () => Promise.resolve(), { raw: true });
     records.object(object);
     records.raw?.(rawOfKey(object, stored));
     const contents = records.contents({});

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import syncFs from 'node:fs';
 import fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -128,7 +129,7 @@ describe('Searching all backups', () => {
       for (const [at, { keys, isPartial }] of states.entries()) {
         const value = keys[key];
         if (value === undefined && isPartial) continue;
-        if (value === undefined || !(isPath || value.includes('needle'))) open = undefined;
+        if (value === undefined || !(isPath || /needle/i.test(value))) open = undefined;
         else if (open === undefined) periods.push((open = [at + 1, at + 1]));
         else open[1] = at + 1;
       }
@@ -198,6 +199,26 @@ describe('Searching all backups', () => {
     const { lines, opened } = await search(['prod']);
     assert.deepEqual(lines, ['kv/a value 1-6 true', 'kv/needle path 1-6 true']);
     assert.equal(opened.length, 6);
+  });
+
+  it('stores a value that does not change only once while it searches indexed backups', async () => {
+    const large = 'x'.repeat(100_000);
+    for (let day = 1; day <= 6; day++) await writeKeys('prod', day, { a: `needle ${day}`, large });
+    await search(['prod'], { by: 'path' });
+    const writes = mock.method(syncFs, 'writeSync');
+    const { lines } = await search(['prod']).finally(() => writes.mock.restore());
+    assert.deepEqual(lines, ['kv/a value 1-6 true']);
+    const bytes = writes.mock.calls.reduce((sum, { result = 0 }) => sum + result, 0);
+    assert.equal(Math.floor(bytes / large.length), 1);
+  });
+
+  it('does not report a raw record for what its unchanged object shows', async () => {
+    const Spec = { Name: 'web', TaskTemplate: { ContainerSpec: { Env: ['A=needle'] } } };
+    const other = { kind: 'service', name: 'z', value: { Spec: { Name: 'z' } } } as const;
+    const definitions = [{ kind: 'service', name: 'web', value: { Spec } } as const, other];
+    for (const day of [1, 2]) await writeSwarm(day, { definitions });
+    await search(['swarm'], { by: 'path' });
+    assert.deepEqual((await search(['swarm'])).lines, ['service/web value 1-2 true']);
   });
 
   it('finds a text that only raw records have, also if no object has changed', async () => {
