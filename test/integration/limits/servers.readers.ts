@@ -105,13 +105,13 @@ export const readers: Reader[] = [
       truncated: /^consul.notConsul/,
       slow: /^http.stalled/,
       duplicated: /^consul.notConsul/,
-      ...tooMuch(/^http.tooLarge.* 1048576 KiB/),
+      ...tooMuch(/^http.tooLarge.* 8388608 KiB/),
     },
     async prepare(trial) {
       const valid = json(objects(trial, 100_000).map(({ name }) => name));
       const filler = trial.fault === 'slow' ? ' ' : `,"${'k'.repeat(4000)}"`;
       const address = await mockServer((_, to) =>
-        send(to, faulty(valid, trial, 1024 * MIB, filler)),
+        send(to, faulty(valid, trial, 8192 * MIB, filler)),
       );
       const consul = await consulAt(address, trial, 'idle');
       return async () => `${(await consul.count('/v1/kv/', request)).count} keys`;

@@ -92,7 +92,7 @@ describe('The databases of an Upsun export', () => {
     );
     const consent = /replace:[\w+]+/.exec(refusal)?.[0] ?? assert.fail(refusal);
     const failure = await shop.run(`${restore} --answer platformBackup=${consent}`, 1);
-    const named = /Error: .*Backup (\w+) on the platform has main exactly/.exec(failure)?.[1];
+    const named = /Error: .*has main exactly as it was .*?restore main\/(\w+)/.exec(failure)?.[1];
     assert.match(
       await shop.run('repair shop --go-back --yes', 1),
       /backup on the platform from before/,
@@ -228,7 +228,7 @@ describe('The databases of an Upsun export', () => {
     const withRows = await shop.backUp('', 4);
     assert.match(await shop.run(`restore ${withRows} --yes`, 3), /--accept upsun.extensionRows/);
     assert.match(
-      await shop.run(`restore ${withRows} --yes --accept upsun.extensionRows`),
+      await shop.run(`restore ${withRows} --yes --accept upsun.extensionRows`, 4),
       /rows of public.Fixed .* not restored/,
     );
   });
@@ -261,7 +261,7 @@ describe('The databases of an Upsun export', () => {
     assert.match(await shop.run(`ls ${id} dump/postgresql`), /main\.failed/);
     assert.match(await shop.run(`restore ${complete} --yes`, 3), /safety backup is incomplete/);
     await main.shell('echo new > files/note');
-    assert.match(await shop.run(`restore ${id} --yes`), /Missing: dump\/postgresql\/main/);
+    assert.match(await shop.run(`restore ${id} --yes`, 4), /Missing: dump\/postgresql\/main/);
     assert.equal(await main.shell('cat files/note'), 'old');
 
     await sql('DROP TABLE a, t');
@@ -276,7 +276,7 @@ describe('The databases of an Upsun export', () => {
       .then((series) => series.insertOne({ t: new Date() })).then(() => db.collection("carts").insertOne({}))`);
     const id = await shop.backUp('', 4);
     await sql('db.collection("carts").deleteMany({})');
-    assert.match(await shop.run(`restore ${id} --yes`), /may not dump \(series\)/);
+    assert.match(await shop.run(`restore ${id} --yes`, 4), /may not dump \(series\)/);
     const counts =
       'Promise.all(["carts", "series"].map((name) => db.collection(name).countDocuments()))';
     assert.equal(await sql(counts), '[1,1]');
