@@ -42,7 +42,7 @@ describe('Upsun (mock): a backup on the platform of half-restored data', () => {
     assert.match(await shop.run('status shop', 4), /made during an unfinished restore/);
     assert.match(await shop.run('list shop'), new RegExp(`${mixed} HALF RESTORED`));
     assert.match(await shop.run(`show ${mixed}`), /Half restored.*dump\/db\/main/);
-    assert.match(await shop.run('restore shop --dry-run'), new RegExp(`since backup ${good}`));
+    assert.match(await shop.run('restore shop --dry-run'), new RegExp(`Using backup ${good}`));
     assert.match(await shop.run(`restore ${mixed} --dry-run`), /mix of two states/);
     assert.match(await shop.run(`delete ${good} --dry-run`), /last backup of main/);
     await shop.run('backup shop --yes');
@@ -76,7 +76,7 @@ describe('Upsun (mock): a backup on the platform of half-restored data', () => {
   it('stays possible while the restore may run on another machine', async () => {
     fail({ hasEnded: false });
     const output = await shop.run(`restore ${good} --yes`);
-    assert.match(output, /Backup \w+: Half restored when/);
+    assert.match(output, /The new backup: Half restored when/);
     assert.match(await shop.run('repair shop', 4), /Half restored: /);
     const [, printed] = /began, run "cluster-backup (.+?)"/.exec(output) ?? assert.fail(output);
     assert.match(await shop.run(`${printed} --yes`), /Later backups count as good/);

@@ -384,7 +384,7 @@ describe('The contents tree of a backup', () => {
       for (const text of ['needle-2.', 'needle-3.', 'needle-4.']) {
         assert.deepEqual((await findByValue(session, text)).paths, [log], text);
       }
-      assert.deepEqual((await findByValue(session, 'NEEDLE-0.')).paths, []);
+      assert.deepEqual((await findByValue(session, 'NEEDLE-2.')).paths, [log]);
       await operations.contentsClose({ session }, run);
     }
   });
