@@ -47,7 +47,9 @@ describe('Docker Swarm: a restore of an image that only some nodes lack @repeata
           '{{.CurrentState}}',
           'web',
         );
-        return (states.includes('Rejected') && !states.includes('Running')) || undefined;
+        // The newest task comes first. An older one may be from the previous test.
+        const newest = /Rejected|Running|Failed|Complete|Shutdown/.exec(states)?.[0];
+        return newest === 'Rejected' || undefined;
       },
       { timeoutMs: 60_000 },
     );
