@@ -68,13 +68,23 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   // manyBackups
   'status with 1,000 backups': 15,
   'list with 1,000 backups': 15,
+  // mountedFolder
+  'Back up a mounted folder': 3.5,
+  "Plan a folder's rollback": 4,
+  'Roll back a mounted folder': 5.5,
+  // oneFile
+  'Back up media into one file': 2.5,
+  'Restore media from one file, less 3 s': 5.1,
+  'Memory for media in one file': 1.1,
+  'Back up logs into one file': 2,
+  'Restore logs from one file, less 3 s': 5.6,
   // raft
   'Back up 100 MB of Nomad': 1.4,
   'Back up 100 MB of Nomad: memory': 1.35,
   // relay
   'Start the relay with five nodes': 2.3,
   // repair
-  'In one file: roll back, less 10 s, 1 GB': 4.3,
+  'In one file: roll back, less 10 s, 1 GB': 3.65,
   'In one file: roll back, less 10 s, 10 GB': 6.4,
   'Incremental: roll back, 10 GB': 4.7,
   'Memory for repairs, 10 GB': 1.15,
@@ -83,6 +93,10 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   'Restore a small project over ssh': 2.4,
   // stackRollback
   'Roll back a stack, with its safety backup': 2.75,
+  // swarm
+  "Back up a swarm's services": 5.7,
+  'Plan for unchanged services': 3.7,
+  'Plan for deleted services': 4.1,
   // verdicts
   'The verdicts of 50 clusters with 200 backups each in the editor': 3,
 };
