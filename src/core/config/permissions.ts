@@ -9,7 +9,7 @@ export const PERMISSIONS = {
     title: 'Let a temporary service read the other nodes',
     question: 'Back up the other nodes through a relay?',
     effect:
-      'To reach the volumes of the other nodes, Cluster Backup starts a relay: a temporary service with root access to each node, removed afterwards. If the manager runs no tasks (drained), the relay opens one port on each node.',
+      'A relay is a temporary service with root access to each node, to reach its volumes. With a drained manager, it opens one port on each node.',
     button: 'Allow Relay',
     gain: 'include the data of all nodes',
   },
