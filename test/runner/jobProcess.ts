@@ -20,6 +20,12 @@ const LEAST_JOB_MINUTES = testsAllCrashes() ? 300 : 20;
 const END_MINUTES = 2;
 const KILL_AFTER_MS = 15_000;
 
+/** A worker has loaded most of the program. By default, V8 would collect that whole heap for every 64 MB of buffers. */
+const WORKER_FLAGS = [
+  '--external-memory-accounted-in-global-limit',
+  '--initial-old-space-size=512',
+];
+
 const running = new Set<JobProcess>();
 let started = 0;
 
@@ -42,7 +48,10 @@ export class JobProcess {
     { command, suite }: Job,
     private readonly estimate: (job: Job) => Estimate,
   ) {
-    const worker = { program: process.execPath, args: [join(__dirname, 'worker.js')] };
+    const worker = {
+      program: process.execPath,
+      args: [...WORKER_FLAGS, join(__dirname, 'worker.js'), suite.name],
+    };
     const { program, args } = command ?? worker;
     const out = openSync(this.log, 'a');
     this.child = spawn(program, args, {

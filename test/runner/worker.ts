@@ -1,10 +1,30 @@
 /** A process that runs one test file after the other, so that they share loaded modules and running servers. */
 import Mocha from 'mocha';
 import { stopSharedServers } from '../programs/sharing';
+import { testsAllCrashes } from '../support/crash/points';
+import { useQuickPassphrases } from '../support/quickPassphrases';
 import { collectCounts, emptyCounts, recordFailure, type TestCounts } from '../support/reporter';
 import { mochaHooks } from '../support/setup';
 
 export type WorkerRequest = { file: string; timeoutSeconds: number } | 'end';
+
+/** Their tests are about clusters' data. The other suites, and all processes, derive keys as for users. */
+const WITH_QUICK_PASSPHRASES = [
+  'compose',
+  'databases',
+  'incremental',
+  'kubernetes',
+  'nomad',
+  'swarm',
+  'upsun',
+  'vault',
+];
+
+// The processes that tests fork must not inherit this one's flags for V8.
+process.execArgv = [];
+
+const [, , suite = ''] = process.argv;
+if (WITH_QUICK_PASSPHRASES.includes(suite) && !testsAllCrashes()) useQuickPassphrases();
 
 async function runFile(file: string, timeoutSeconds: number): Promise<TestCounts> {
   const mocha = new Mocha({
