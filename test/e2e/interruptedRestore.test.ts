@@ -139,7 +139,7 @@ describe('A person whose restore is interrupted', function () {
     const keys = await Promise.all(['app/', 'app/mode', 'app/later'].map(read));
     assert.deepEqual(keys, [undefined, 'bad', 'kept']);
     await workbench.hideNotifications();
-    await workbench.openRow('Activity', /^Restore prod(?!.*done)/);
+    await workbench.openRow('Activity', /^(Interrupted: )?Restore prod(?!.*done)/);
     await page().getByRole('main').getByText('It is no longer unfinished.').waitFor();
   });
 
