@@ -47,9 +47,7 @@ describe('Docker Swarm: a restore of an image that only some nodes lack @repeata
           '{{.CurrentState}}',
           'web',
         );
-        // The newest task comes first. An older one may be from the previous test.
-        const newest = /Rejected|Running|Failed|Complete|Shutdown/.exec(states)?.[0];
-        return newest === 'Rejected' || undefined;
+        return (states.includes('Rejected') && !states.includes('Running')) || undefined;
       },
       { timeoutMs: 60_000 },
     );
