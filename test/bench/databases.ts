@@ -82,7 +82,7 @@ function commandsOn(at: DatabaseMachine) {
     await at.until(DB, 'pg_isready -h 127.0.0.1');
   };
   const backUp = async () => {
-    const measured = await cli('create', 'shop', '--json', '--no-part', 'images');
+    const measured = await cli('backup', 'shop', '--json', '--no-part', 'images');
     return { ...measured, ...createdSchema.parse(JSON.parse(measured.out)).backup };
   };
   const startFilled = async (...more: string[]) => {

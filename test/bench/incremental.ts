@@ -43,20 +43,20 @@ async function measureAll(engine: RunningEngine, at: CliWorkspace): Promise<Benc
   const change = () => volume.change().then(() => run('sync', []));
   const pauseOf = async (cluster: string) => {
     const began = Date.now();
-    await cli('create', cluster, '--mode', 'consistent');
+    await cli('backup', cluster, '--mode', 'consistent');
     const [pause] = await pausesOf(engine, 'db', began);
     if (pause === undefined) throw new Error('Nothing was paused.');
     return pause.to - pause.from;
   };
   const growth = async (...folders: string[]) => {
     const before = await Promise.all(folders.map(megabytesIn));
-    await cli('create', 'prod');
+    await cli('backup', 'prod');
     return Promise.all(folders.map(async (one, i) => (await megabytesIn(one)) - (before[i] ?? 0)));
   };
 
   await Promise.all([volume.create(), configure({})]);
   const size = await megabytesIn(volume.folder);
-  const backup = await cli('create', 'prod');
+  const backup = await cli('backup', 'prod');
 
   await rm(join(volume.folder, FILE));
   const file = await cli(
@@ -77,7 +77,7 @@ async function measureAll(engine: RunningEngine, at: CliWorkspace): Promise<Benc
   const location = join(at.folder, 'copies');
   await mkdir(location);
   await configure({ copies: [{ to: location }] });
-  await cli('copy', 'prod');
+  await cli('manage', 'copy', 'prod');
   await change();
   const [stored = NaN, copied = NaN] = await growth(at.backupFolder, location);
   await configure({});

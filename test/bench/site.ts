@@ -34,7 +34,7 @@ export class Site {
   }
 
   async backUp(): Promise<string> {
-    return (await this.cli('create', 'prod')).out.trim();
+    return (await this.cli('backup', 'prod')).out.trim();
   }
 
   restore(backup: string, ...args: string[]) {

@@ -37,7 +37,7 @@ describe('A user on a new machine @repeatable', function () {
         },
       },
     });
-    await lost.json(['create', 'prod']);
+    await lost.json(['backup', 'prod']);
     await consul.request('DELETE', '/v1/kv/a');
   });
   after(async () => {

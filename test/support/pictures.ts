@@ -80,7 +80,7 @@ async function overview(shoot: TakeScreenshot): Promise<void> {
 async function deleteFailedBackups(sandbox: Sandbox): Promise<void> {
   // A listing of all clusters waits only a few seconds for each platform.
   for (const cluster of ['dcos-mock', 'upsun-mock']) {
-    const listing = await runCli(sandbox, 'hosted', 'list', cluster, '--json');
+    const listing = await runCli(sandbox, 'list', cluster, '--platform', '--json');
     for (const { id, restore } of (JSON.parse(listing) as { hosted: HostedBackup[] }).hosted)
       if (typeof restore === 'string')
         await runCli(sandbox, 'manage', 'delete', id, '--cluster', cluster, '--yes');

@@ -58,7 +58,7 @@ async function measureAll(cluster: RunningKubernetes, volume: MixedVolume): Prom
     await run('sync', []);
     return measureCommand('restic', ['backup', volume.folder], env);
   };
-  const create = () => measureCommand(process.execPath, [CLI, '--quiet', 'create', 'prod'], env);
+  const create = () => measureCommand(process.execPath, [CLI, '--quiet', 'backup', 'prod'], env);
   await measureCommand('restic', ['init'], env);
   await Promise.all([measureCommand('restic', ['backup', volume.folder], env), create()]);
   const before = await megabytesIn(at.backupFolder);

@@ -32,8 +32,8 @@ export async function bench(): Promise<BenchRow[]> {
       const saved = await theirs('etcdctl', 'save')();
       return { ...saved, ms: saved.ms + (await theirs('etcdutl', 'status')()).ms };
     };
-    const backup = await sideBySide(saveAndCheck, ours('create', 'prod'), 3);
-    const inspect = await sideBySide(theirs('etcdutl', 'status'), ours('inspect', file), 3);
+    const backup = await sideBySide(saveAndCheck, ours('backup', 'prod'), 3);
+    const inspect = await sideBySide(theirs('etcdutl', 'status'), ours('show', file, '--contents'), 3);
     return [
       {
         what: 'Back up 200,000 keys of etcd',

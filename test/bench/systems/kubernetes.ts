@@ -113,7 +113,7 @@ async function backUp(kubeconfig: string, objects: number): Promise<Measured> {
     );
     const run = await measureCommand(
       process.execPath,
-      [join(repositoryRoot, 'dist', 'cli.js'), '--json', 'create', 'prod'],
+      [join(repositoryRoot, 'dist', 'cli.js'), '--json', 'backup', 'prod'],
       { CLUSTER_BACKUP_HOME: home.path, HOME: home.path, PASSPHRASE: 'a passphrase for the bench' },
     );
     const { counts = {} } = (JSON.parse(run.out) as { backup: BackupFile }).backup.manifest;
@@ -157,7 +157,7 @@ async function restoreRows(objects = 5000, turns = 2): Promise<BenchRow[]> {
     let backup = '';
     const create = async () => {
       const run = await measureCommand(await ensureKubectl(), ['create', '-f', file], env);
-      backup ||= (JSON.parse((await cli('create', 'prod')).out) as { backup: BackupFile }).backup
+      backup ||= (JSON.parse((await cli('backup', 'prod')).out) as { backup: BackupFile }).backup
         .manifest.id;
       return run;
     };

@@ -81,7 +81,7 @@ async function backUp(system: System, cluster: Members): Promise<Measured> {
       join(home.path, 'cluster-backup.jsonc'),
       JSON.stringify({ clusters: { prod: entry } }),
     );
-    const run = await measureCommand(process.execPath, [CLI, '--json', 'create', 'prod'], {
+    const run = await measureCommand(process.execPath, [CLI, '--json', 'backup', 'prod'], {
       ...env,
       CLUSTER_BACKUP_HOME: home.path,
       HOME: home.path,

@@ -53,7 +53,7 @@ async function compare(megabytes: number): Promise<BenchRow[]> {
       CLI,
       '--config',
       at('c.jsonc'),
-      'create',
+      'backup',
       'shop',
       '--mode',
       'export',

@@ -92,7 +92,7 @@ describe('The agent as a process', function () {
     const healthy = await agent.request('/healthz');
     assert.equal(healthy.status, 200);
     assert.ok('prod' in (JSON.parse(healthy.text) as { clusters: object }).clusters);
-    const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
+    const { activities } = outputSchemas.activities.parse(await at.json(['manage', 'activities']));
     assert.ok(activities.length > 0);
     assert.ok(activities.every(({ by }) => by.endsWith('(agent)')));
     assert.ok(activities.some(({ kind, state }) => kind === 'backup' && state === 'done'));
@@ -243,8 +243,8 @@ describe('The agent as a process', function () {
       assert.equal(await agent.end(signal), 0);
       assert.deepEqual(await at.backupFolderFiles(), []);
       proxy.inject(undefined);
-      assert.equal((await at.run(['create', 'prod'])).code, 0, 'no lock may be left');
-      const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
+      assert.equal((await at.run(['backup', 'prod'])).code, 0, 'no lock may be left');
+      const { activities } = outputSchemas.activities.parse(await at.json(['manage', 'activities']));
       assert.ok(activities.some(({ state }) => state === 'cancelled'));
     });
   }

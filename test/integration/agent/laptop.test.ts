@@ -54,7 +54,7 @@ describe('The schedules of a laptop', function () {
     await cp(process.execPath, join(version, 'bin/node'));
     await cp(dirname(CLI), join(version, 'dist'), { recursive: true });
     await writeFile(inBin('node'), '#!/bin/sh\nexit 127\n', { mode: 0o755 });
-    const setup = '"$0/bin/node" "$0/dist/cli.js" agent setup --config "$1" | sh';
+    const setup = '"$0/bin/node" "$0/dist/cli.js" agent start --config "$1"';
     await run('/bin/sh', ['-c', setup, version, config()], { env: env() });
     return async () => {
       await rm(join(version, 'dist'), { recursive: true });

@@ -42,7 +42,7 @@ describe('The agent with --once', function () {
       schedules: [{ interval: '1y', count: 2 }],
       manualCount: 1,
     });
-    for (let i = 0; i < 3; i++) assert.equal((await at.run(['create', 'prod'])).code, 0);
+    for (let i = 0; i < 3; i++) assert.equal((await at.run(['backup', 'prod'])).code, 0);
     const { code, out, err } = await once();
     assert.equal(code, 0, err);
     assert.equal(out, '');
@@ -149,14 +149,14 @@ describe('The agent with --once', function () {
       const again = await once();
       assert.equal(again.code, 1);
       assert.match(again.err, /1 notification of .*prod.* could not be delivered/);
-      assert.match((await at.run(['clusters'])).out, /notification not delivered/);
-      const notified = await at.run(['notify'], { CHAT: `${receiver.origin}/told` });
+      assert.match((await at.run(['status'])).out, /notification not delivered/);
+      const notified = await at.run(['manage', 'notify'], { CHAT: `${receiver.origin}/told` });
       assert.equal(notified.code, 0, notified.err);
       assert.deepEqual(
         receiver.received.map(({ body }) => body['event']),
         ['hookFailed', 'test'],
       );
-      assert.doesNotMatch((await at.run(['clusters'])).out, /At risk/i);
+      assert.doesNotMatch((await at.run(['status'])).out, /At risk/i);
     } finally {
       await receiver.close();
     }

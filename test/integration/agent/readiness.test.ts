@@ -11,7 +11,7 @@ import type { ClusterDocument } from '../../../src/cli/doctor/clusterReport';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 
 async function reasonsOf(at: CliWorkspace, env: Record<string, string> = {}): Promise<string[]> {
-  const { out } = await at.run(['clusters', '--no-status', '--json'], env);
+  const { out } = await at.run(['status', '--offline', '--json'], env);
   const { clusters } = JSON.parse(out) as { clusters: ClusterDocument[] };
   return clusters.flatMap(({ verdict }) => verdict.reasons.map(({ code }) => code));
 }

@@ -239,7 +239,7 @@ describe('The real agent', function () {
     }
 
     const { activities } = activitiesShape.parse(
-      await at.json(['activities', '--limit', '500'], env),
+      await at.json(['manage', 'activities', '--limit', '500'], env),
     );
     const byAgent = activities.filter(({ by }) => by.endsWith('(agent)'));
     const backups = byAgent.filter(({ kind }) => kind === 'backup');
@@ -335,7 +335,7 @@ let handmade = 0;
 /** Makes a manual backup, which waits while the agent has the lock. */
 async function backUpManually(at: CliWorkspace, env: Record<string, string>): Promise<void> {
   const label = `by-hand-${++handmade}`;
-  await at.json(['create', 'prod', '--label', label], env);
+  await at.json(['backup', 'prod', '--label', label], env);
 }
 
 /** Finds gaps between backups that a busy machine can't explain: more than four intervals. */

@@ -10,7 +10,7 @@ import { type MockHeartbeats, startMockHeartbeats } from '../../mocks/heartbeat'
 import * as z from 'zod';
 
 const PW = 'it\'s "my" $ecret `id` \\n 5%';
-const SETUP = 'cluster-backup agent setup | sh';
+const SETUP = 'cluster-backup agent start';
 const BACK_UP = 'cluster-backup backup prod';
 const CONFIG = '.config/cluster-backup/cluster-backup.jsonc';
 const SECRETS = '.config/cluster-backup/secrets.json';
@@ -24,7 +24,7 @@ const statusSchema = z.object({
   ]),
 });
 
-describe('"agent setup" with a stand-in for crontab', function () {
+describe('"agent start" with a stand-in for crontab', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -120,7 +120,7 @@ describe('"agent setup" with a stand-in for crontab', function () {
   });
 
   it('reports a wrong secret although no backup is due, and keeps the old one and other jobs', async () => {
-    const shown = await reader.type(`export PW=a-wrong-passphrase; ${SETUP} -s PW`, [], 4);
+    const shown = await reader.type(`export PW=a-wrong-passphrase; cluster-backup agent secrets PW; ${SETUP}`, [], 4);
     assert.match(shown.replace(/\s+/g, ' '), /test of the schedules failed: .* does not open/);
     assert.match(await readFile(inHome(SECRETS), 'utf8'), /"a-wrong[^]*"it's/);
     assert.match(await readFile(crontab(), 'utf8'), /^0 1 \* \* \* mine\n.* --once --quiet\n$/);
@@ -221,7 +221,7 @@ describe('"agent setup" with a stand-in for crontab', function () {
 
     it('reports a failure of the first run once', async () => {
       await configure('failing', { heartbeat: `${heartbeats.origin}/unknown` });
-      const shown = await reader.type(`cluster-backup agent setup ${OPTION} | sh`, [], 1);
+      const shown = await reader.type(`cluster-backup agent start ${OPTION}`, [], 1);
       assert.equal(shown.match(/not\s+found/g)?.length, 1, shown);
     });
   });

@@ -192,7 +192,7 @@ describe('The agent as a service of systemd', function () {
     const file = await stat(paths.at(-1) ?? '');
     assert.equal(file.uid, ACCOUNT.id);
     assert.equal(file.mode & 0o777, 0o600);
-    const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
+    const { activities } = outputSchemas.activities.parse(await at.json(['manage', 'activities']));
     assert.ok(activities.some(({ kind, state }) => kind === 'backup' && state === 'done'));
 
     // A hook may write where the agent may, and nowhere else.
@@ -223,7 +223,7 @@ describe('The agent as a service of systemd', function () {
     );
     assert.equal(await property('NRestarts'), '1');
     await aBackup();
-    const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
+    const { activities } = outputSchemas.activities.parse(await at.json(['manage', 'activities']));
     assert.ok(activities.some(({ kind, state: s }) => kind === 'backup' && s === 'interrupted'));
   });
 

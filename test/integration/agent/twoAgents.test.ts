@@ -79,7 +79,7 @@ describe('Two agents on one backup folder', function () {
 
   const activitiesOf = async (at: CliWorkspace) =>
     journal
-      .parse(await at.json(['activities', '--limit', '500']))
+      .parse(await at.json(['manage', 'activities', '--limit', '500']))
       .activities.filter(({ by }) => by.endsWith('(agent)'));
 
   it('make one backup per scheduled time, and one continues when the other is killed', async () => {

@@ -46,17 +46,17 @@ describe('The identity marker of a backup folder, on the command line', function
   const ids = async () => (await at.run(['list', '--quiet'])).out.trim().split('\n');
 
   it('is written to a new folder with the first backup, without a question', async () => {
-    const { code, err } = await at.run(['create', 'prod']);
+    const { code, err } = await at.run(['backup', 'prod']);
     assert.equal(code, 0, err);
     assert.ok(existsSync(join(at.backupFolder, '.vault.json')));
-    assert.equal((await at.run(['create', 'prod'])).code, 0);
+    assert.equal((await at.run(['backup', 'prod'])).code, 0);
     assert.equal((await ids()).length, 2);
   });
 
   it('reveals an unmounted share, so nothing is written into the empty folder', async () => {
     await mkdir(at.backupFolder);
     mount();
-    assert.equal((await at.run(['create', 'prod'])).code, 0);
+    assert.equal((await at.run(['backup', 'prod'])).code, 0);
     const [first] = await ids();
     // The share's files come back when it is mounted again.
     const share = join(at.folder, 'share');
@@ -67,7 +67,7 @@ describe('The identity marker of a backup folder, on the command line', function
     assert.equal(list.code, 3, list.err);
     assert.match(list.err, /backup folder .* is missing.* not be mounted/);
     for (const args of [
-      ['create', 'prod'],
+      ['backup', 'prod'],
       ['agent', '--once'],
       ['prune', 'prod', '--yes'],
     ]) {
@@ -80,32 +80,26 @@ describe('The identity marker of a backup folder, on the command line', function
     await rm(at.backupFolder, { recursive: true });
     await rename(share, at.backupFolder);
     assert.deepEqual(await ids(), [first]);
-    assert.equal((await at.run(['create', 'prod'])).code, 0);
+    assert.equal((await at.run(['backup', 'prod'])).code, 0);
   });
 
   it('is created again with --new-backup-folder, and both folders are accepted afterwards', async () => {
-    assert.equal((await at.run(['create', 'prod'])).code, 0);
+    assert.equal((await at.run(['backup', 'prod'])).code, 0);
     const other = `${at.backupFolder}.other`;
     await rename(at.backupFolder, other);
-    const refused = await at.run(['create', 'prod']);
+    const refused = await at.run(['backup', 'prod']);
     assert.equal(refused.code, 3);
     const [, printed = ''] = /"cluster-backup (.*? --new-backup-folder)"/.exec(refused.err) ?? [];
     assert.ok(!existsSync(at.backupFolder));
     const begun = await at.run(printed.split(' '));
     assert.equal(begun.code, 0, begun.err);
-    assert.equal((await at.run(['create', 'prod'])).code, 0);
+    assert.equal((await at.run(['backup', 'prod'])).code, 0);
     assert.equal((await ids()).length, 2);
     // Two disks are rotated at one mount point.
     await rm(at.backupFolder, { recursive: true });
     await rename(other, at.backupFolder);
-    assert.equal((await at.run(['create', 'prod'])).code, 0);
+    assert.equal((await at.run(['backup', 'prod'])).code, 0);
     assert.equal((await ids()).length, 2);
-  });
-
-  it('is also created again with the released flag --new-vault', async () => {
-    assert.equal((await at.run(['create', 'prod'])).code, 0);
-    await rm(at.backupFolder, { recursive: true });
-    assert.equal((await at.run(['create', 'prod', '--new-vault'])).code, 0);
   });
 
   it('is added to a backup folder of the first version without other changes', async () => {
@@ -115,6 +109,6 @@ describe('The identity marker of a backup folder, on the command line', function
     assert.ok(existsSync(join(at.backupFolder, '.vault.json')));
     assert.deepEqual(await at.backupFolderFiles(), before);
     await rename(at.backupFolder, `${at.backupFolder}.away`);
-    assert.equal((await at.run(['create', 'prod'])).code, 3);
+    assert.equal((await at.run(['backup', 'prod'])).code, 3);
   });
 });

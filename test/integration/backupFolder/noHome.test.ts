@@ -53,7 +53,7 @@ describe('A service user without a home, from the command line', function () {
   }
 
   it('backs up, verifies, restores and deletes, and is told once which variable to set', async () => {
-    const made = await run('create', 'prod', '--json');
+    const made = await run('backup', 'prod', '--json');
     const { backup } = JSON.parse(made.out) as { backup: { manifest: { id: string } } };
     const { id } = backup.manifest;
     for (const [name, result] of [
@@ -61,7 +61,7 @@ describe('A service user without a home, from the command line', function () {
       ['verify', await run('verify', id)],
       ['restore', await run('restore', id, '--to', 'prod', '--yes')],
       ['agent --once', await run('agent', '--once')],
-      ['delete', await run('delete', id, '--yes')],
+      ['delete', await run('manage', 'delete', id, '--yes')],
     ] as const) {
       assert.equal(result.code, 0, `${name}: ${result.err}`);
       assert.equal(result.err.split('CLUSTER_BACKUP_HOME').length, 2, `${name}: ${result.err}`);

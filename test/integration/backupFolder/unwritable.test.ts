@@ -31,7 +31,7 @@ describe('A backup folder that is not writable, on the command line', function (
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=2m', 'tmpfs', at.backupFolder]);
     await at.configure({ prod: { system: 'consul', address: consul.address } });
     await consul.request('PUT', '/v1/kv/greeting', { body: 'before' });
-    id = (await at.run(['create', 'prod', '--quiet'])).out.trim();
+    id = (await at.run(['backup', 'prod', '--quiet'])).out.trim();
     await consul.request('PUT', '/v1/kv/greeting', { body: 'after' });
   });
   afterEach(() => {
@@ -72,7 +72,7 @@ describe('A backup folder that is not writable, on the command line', function (
 
   it('allows deleting a backup when the disk is completely full', async () => {
     await fill();
-    const { code, err } = await at.run(['delete', id, '--yes']);
+    const { code, err } = await at.run(['manage', 'delete', id, '--yes']);
     assert.equal(code, 0, err);
     assert.deepEqual(await readdir(join(at.backupFolder, 'prod')), ['.schedule.json.times']);
   });

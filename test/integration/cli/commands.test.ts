@@ -44,7 +44,7 @@ describe('The command line against a real Consul', function () {
   });
 
   const create = async (...args: string[]) =>
-    outputSchemas.create.parse(await at.json(['create', 'prod', ...args])).backup;
+    outputSchemas.create.parse(await at.json(['backup', 'prod', ...args])).backup;
 
   it('lists the backup folder once for the index of a new backup, and once for its copies', async () => {
     // Reports each listing of a folder that contains the new backup's manifest.
@@ -67,14 +67,14 @@ describe('The command line against a real Consul', function () {
       return err.match(/LISTED/g)?.length ?? 0;
     };
     // Only the first backup also looks for those of an earlier version, to record their IDs and their time.
-    assert.equal(await listings(1, 'create', 'prod'), 3);
-    assert.equal(await listings(2, 'create', 'prod'), 1);
+    assert.equal(await listings(1, 'backup', 'prod'), 3);
+    assert.equal(await listings(2, 'backup', 'prod'), 1);
     assert.equal(await listings(2, 'list', 'prod'), 1);
     const copies = ['./copies'];
     await at.configure({
       prod: { system: 'consul', address: consul.address, token: { env: 'TOKEN' }, copies },
     });
-    assert.equal(await listings(3, 'create', 'prod'), 2);
+    assert.equal(await listings(3, 'backup', 'prod'), 2);
   });
 
   it('backs up, lists, shows, labels, exports and deletes, and writes the activity log', async () => {
@@ -84,7 +84,7 @@ describe('The command line against a real Consul', function () {
     assert.equal(manifest.mode, 'stale');
     assert.equal(manifest.verification?.result, 'ok');
     assert.ok((manifest.counts?.KVS ?? 0) > 30);
-    const quiet = await at.run(['create', 'prod', '-q']);
+    const quiet = await at.run(['backup', 'prod', '-q']);
     const second = quiet.out.trim();
     assert.match(second, /^[0-9A-Z]{26}$/);
 
@@ -97,7 +97,7 @@ describe('The command line against a real Consul', function () {
     assert.deepEqual(shown.backup, made);
     assert.match((await at.run(['show', manifest.file])).out, /^Label {2,}first$/m);
 
-    outputSchemas.label.parse(await at.json(['label', manifest.id, 'renamed']));
+    outputSchemas.label.parse(await at.json(['manage', 'label', manifest.id, 'renamed']));
     const copy = join(at.folder, 'copy.snap');
     const exported = outputSchemas.export.parse(await at.json(['export', manifest.id, copy]));
     assert.equal(exported.exported, copy);
@@ -105,11 +105,11 @@ describe('The command line against a real Consul', function () {
     assert.deepEqual(await readFile(copy), await readFile(made.path));
     assert.equal((await at.run(['export', manifest.id, copy])).code, 3);
 
-    outputSchemas.delete.parse(await at.json(['delete', manifest.id, '--yes']));
+    outputSchemas.delete.parse(await at.json(['manage', 'delete', manifest.id, '--yes']));
     assert.deepEqual((await at.run(['list', '-q'])).out, `${second}\n`);
     assert.ok(!existsSync(made.path));
 
-    const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
+    const { activities } = outputSchemas.activities.parse(await at.json(['manage', 'activities']));
     assert.deepEqual(
       activities.map((a) => [a.kind, a.state]),
       [
@@ -135,10 +135,10 @@ describe('The command line against a real Consul', function () {
         timeouts: { headers: 600, idle: 600 },
       },
     });
-    await at.run(['create', 'prod']);
-    const { clusters } = outputSchemas.clusters.parse(
-      await at.json(['clusters', '--timeout', '15']),
-    );
+    await at.run(['backup', 'prod']);
+    const status = async (...args: string[]) =>
+      outputSchemas.status.parse(JSON.parse((await at.run(['status', ...args, '--json'])).out));
+    const { clusters } = await status('--timeout', '15');
     const [prod, gone, locked, silent] = clusters;
     assert.equal(prod?.status?.health, 'healthy');
     assert.equal(prod.backups, 1);
@@ -149,15 +149,15 @@ describe('The command line against a real Consul', function () {
     assert.match(silent.error.message, /within 15 s/);
     assert.match(silent.error.next, /--timeout/);
     await proxy.close();
-    const table = await at.run(['clusters']);
-    assert.match(table.out, /^prod {4}consul {2}Restorable · .* healthy \(1\/1 voters\)/m);
-    const quick = outputSchemas.clusters.parse(await at.json(['clusters', '--no-status']));
+    const table = await at.run(['status']);
+    assert.match(table.out, /^prod +Restorable .* healthy \(1\/1 voters\)/m);
+    const quick = await status('--offline');
     assert.ok(quick.clusters.every((c) => c.status === undefined && c.error === undefined));
   });
 
   it('inspects backups and files with the same results as Consul', async () => {
     const { path, manifest } = await create();
-    const json = await at.run(['inspect', manifest.id, '--format', 'json']);
+    const json = await at.run(['show', manifest.id, '--contents', '--format', 'json']);
     const object = vendorObject.parse(JSON.parse(json.out));
     assert.equal(object.StatsKV, null);
     assert.equal(object.Meta.Index, manifest.snapshot?.index);
@@ -167,25 +167,17 @@ describe('The command line against a real Consul', function () {
     assert.match(own, new RegExp(`^ ?Size +${object.Meta.Size}$`, 'm'));
 
     const keys = await at.run([
-      'inspect',
-      path,
-      '--format',
-      'json',
-      '--kvdetails',
-      '--kvdepth',
-      '1',
-      '--kvfilter',
-      'config',
+      'show', path, '--contents', '--format', 'json', '--kvdetails', '--kvdepth', '1', '--kvfilter', 'config',
     ]);
     const { StatsKV } = vendorObject.parse(JSON.parse(keys.out));
     assert.deepEqual(
       StatsKV?.map((row) => [row.Name, row.Count]),
       [['config', 30]],
     );
-    const document = outputSchemas.inspect.parse(await at.json(['inspect', path, '--kvdetails']));
+    const document = outputSchemas.inspect.parse(await at.json(['show', path, '--contents', '--kvdetails']));
     assert.equal(document.source.backupId, manifest.id);
     assert.equal(document.keys?.totalCount, manifest.counts?.KVS);
-    const pretty = await at.run(['inspect', manifest.id, '--kvdetails']);
+    const pretty = await at.run(['show', manifest.id, '--contents', '--kvdetails']);
     assert.match(pretty.out, /^ Type +Count +Size\n/m);
     assert.match(pretty.out, /^ Key Name +Count +Size\n/m);
   });
@@ -203,7 +195,7 @@ describe('The command line against a real Consul', function () {
       TotalSizeKV: state.length,
     };
     const inspect = async (...args: string[]) =>
-      (await at.run(['inspect', ...args, '--format', 'json'])).out;
+      (await at.run(['show', ...args, '--contents', '--format', 'json'])).out;
     const printed = (object: object) => `${JSON.stringify(object, null, 3)}\n`;
     assert.equal(await inspect(path, '--kvdetails'), printed(expected));
     assert.equal(await inspect(path), printed({ ...expected, StatsKV: null, TotalSizeKV: 0 }));
@@ -239,7 +231,7 @@ describe('The command line against a real Consul', function () {
     const { backups } = outputSchemas.list.parse(await at.json(['list']));
     assert.equal(backups[0]?.manifest.verification?.result, 'damaged');
 
-    const inspected = await at.run(['inspect', manifest.id, '--format', 'json']);
+    const inspected = await at.run(['show', manifest.id, '--contents', '--format', 'json']);
     assert.deepEqual([inspected.code, inspected.out], [3, '']);
     const plan = await at.run(['restore', manifest.id, '--to', 'prod', '--dry-run']);
     assert.equal(plan.code, 3);
@@ -345,7 +337,7 @@ describe('The command line against a real Consul', function () {
   it('says what is wrong with a token without showing it', async () => {
     const wrong = '11111111-2222-3333-4444-555555555555';
     for (const flags of [[], ['--verbose'], ['--json', '--verbose']]) {
-      const { code, out, err } = await at.run(['create', 'prod', ...flags], { TOKEN: wrong });
+      const { code, out, err } = await at.run(['backup', 'prod', ...flags], { TOKEN: wrong });
       assert.ok(code === 1 || code === 3, String(code));
       assert.equal(out, '');
       assert.match(err, /consul\.\w+/);

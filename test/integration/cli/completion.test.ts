@@ -19,17 +19,17 @@ const TO_THE_BEGINNING = '\x01';
 const SHELLS = {
   bash: {
     start: 'bash --norc --noprofile -i',
-    setup: 'source <(cluster-backup completion bash)',
+    setup: 'source <(cluster-backup manage completion bash)',
   },
   zsh: {
     start: 'zsh -f -i',
     setup:
-      'bindkey -e; autoload -U compinit; compinit -u -D; source <(cluster-backup completion zsh)',
+      'bindkey -e; autoload -U compinit; compinit -u -D; source <(cluster-backup manage completion zsh)',
   },
   'zsh, from its folder of functions': {
     start: 'zsh -f -i',
     setup:
-      'bindkey -e; cluster-backup completion zsh > bin/_cluster-backup; fpath+=$PWD/bin; autoload -U compinit; compinit -u -D',
+      'bindkey -e; cluster-backup manage completion zsh > bin/_cluster-backup; fpath+=$PWD/bin; autoload -U compinit; compinit -u -D',
   },
 } as const;
 
@@ -51,7 +51,7 @@ describe('Completion by the shells themselves', function () {
       prod: { system: 'consul', address: consul.address },
       test: { system: 'consul', address: consul.address },
     });
-    const { backup } = outputSchemas.create.parse(await at.json(['create', 'test']));
+    const { backup } = outputSchemas.create.parse(await at.json(['backup', 'test']));
     const bin = join(folder.path, 'bin');
     await mkdir(bin);
     const program = join(bin, 'cluster-backup');
@@ -64,13 +64,13 @@ describe('Completion by the shells themselves', function () {
       ['hist', 'history'],
       ['manage do', 'download'],
       ['backup p', 'prod'],
-      ['create --label nightly t', 'test'],
+      ['backup --label nightly t', 'test'],
       ['restore x --to p', 'prod'],
       ['restore x --onl', '--only'],
       ['restore x --conflict sk', 'skip'],
-      ['completion f', 'fish'],
+      ['manage completion f', 'fish'],
       ['show 0', backup.manifest.id],
-      ['inspect found', 'found-on-disk.snap'],
+      ['show found', 'found-on-disk.snap'],
     ];
   });
   after(() => folder.remove());
@@ -99,7 +99,7 @@ describe('Completion by the shells themselves', function () {
 
   it('fish', async () => {
     const asked = cases.map(([typed]) => `complete -C 'cluster-backup ${typed}'; echo =`);
-    const script = ['cluster-backup completion fish | source', ...asked].join('\n');
+    const script = ['cluster-backup manage completion fish | source', ...asked].join('\n');
     const said = await run('fish', ['--no-config', '-c', script], { cwd: folder.path, env });
     assert.deepEqual(
       said.split('\n=\n').slice(0, -1),

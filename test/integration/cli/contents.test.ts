@@ -49,7 +49,7 @@ describe('Browsing a backup from the command line', function () {
     await put('app/limits/', 'beside it');
     await put('app/bytes', Buffer.of(0, 0xff, 10));
     await put('evil\x1b]0;title\x07\nkey', 'x');
-    const { backup } = outputSchemas.create.parse(await at.json(['create', 'prod']));
+    const { backup } = outputSchemas.create.parse(await at.json(['backup', 'prod']));
     id = backup.manifest.id;
     file = backup.path;
     created = backup.manifest.created;
@@ -102,10 +102,9 @@ describe('Browsing a backup from the command line', function () {
       ...((await at.json(args)) as object),
       verification: undefined,
     });
-    assert.deepEqual(await summary('show', id, '--contents'), await summary('inspect', id));
     assert.deepEqual(
       await summary('show', outside, ...key),
-      await summary('inspect', outside, ...key),
+      await summary('show', outside, '--contents', ...key),
     );
     assert.deepEqual(await at.json(['show', file]), await at.json(['show', id]));
   });
@@ -160,7 +159,7 @@ describe('Browsing a backup from the command line', function () {
   it('prints a folder as text or JSON, with secrets masked', async () => {
     await put('share/db/password', 'hunter2');
     await put('share/db/url', 'postgres://db');
-    const { backup } = outputSchemas.create.parse(await at.json(['create', 'prod']));
+    const { backup } = outputSchemas.create.parse(await at.json(['backup', 'prod']));
     const shared = [backup.manifest.id, 'kv/share', '--all'];
     assert.equal(
       (await at.run(['cat', ...shared])).out,
@@ -182,9 +181,9 @@ describe('Browsing a backup from the command line', function () {
 
   it('shows when a key was changed and deleted, across all backups', async () => {
     await put('app/limits', '{"burst":60}');
-    const second = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
+    const second = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup.manifest.id;
     await consul.request('DELETE', '/v1/kv/app/limits');
-    const third = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
+    const third = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup.manifest.id;
     const { versions } = z
       .object({
         versions: z.array(
@@ -233,7 +232,7 @@ describe('Browsing a backup from the command line', function () {
     assert.ok(closed.child.stdin);
     createReadStream(file).pipe(closed.child.stdin);
     assert.match((await closed.result).err, /\[core\.needsPassphrase\]/);
-    const seen = at.start(['inspect', '-', '--json', '--passphrase-env', 'PASS'], {
+    const seen = at.start(['show', '-', '--contents', '--json', '--passphrase-env', 'PASS'], {
       stdio: ['pipe', 'pipe', 'pipe'],
     });
     assert.ok(seen.child.stdin);
@@ -285,7 +284,7 @@ describe('Browsing a backup from the command line', function () {
     const bytes = await readFile(file);
     const cut = join(at.folder, 'cut.snap.gpg');
     await writeFile(cut, bytes.subarray(0, -40));
-    const inspected = await at.run(['inspect', cut, '--passphrase-env', 'PASS']);
+    const inspected = await at.run(['show', cut, '--contents', '--passphrase-env', 'PASS']);
     const listed = await at.run(['ls', cut, '--passphrase-env', 'PASS']);
     assert.equal(listed.out, '');
     assert.equal(listed.code, inspected.code);
@@ -308,7 +307,7 @@ describe('Browsing a backup from the command line', function () {
     assert.equal((await only('kv/app/')).out, '~ kv/app/limits\n+ kv/app/new\n');
     assert.equal((await only('kv/app/bytes')).code, 0);
     assert.match((await only('kv/app/limit')).err, /\[contents\.notThere\]/);
-    const later = await at.run(['create', 'prod', '-q']);
+    const later = await at.run(['backup', 'prod', '-q']);
     const { code, out } = await at.run(['diff', later.out.trim(), id, '--json']);
     assert.equal(code, 1);
     const { differences, counts } = z

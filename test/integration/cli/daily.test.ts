@@ -28,7 +28,7 @@ describe('The command line in daily use', function () {
   after(() => folder.remove());
 
   it('backs up all clusters, even after one that is unreachable', async () => {
-    const { code, out, err } = await at.run(['create', '--all', '--label', 'nightly', '--json']);
+    const { code, out, err } = await at.run(['backup', '--all', '--label', 'nightly', '--json']);
     assert.equal(code, 1, err);
     const { results } = z
       .object({
@@ -50,7 +50,7 @@ describe('The command line in daily use', function () {
       ],
     );
     assert.match(err, /not backed up: gone\./);
-    assert.equal((await at.run(['create', 'prod', '--all'])).code, 2);
+    assert.equal((await at.run(['backup', 'prod', '--all'])).code, 2);
   });
 
   it('reports a full disk when it writes to standard output', async () => {
@@ -65,7 +65,7 @@ describe('The command line in daily use', function () {
   });
 
   it('filters the list by count, time and label', async () => {
-    await at.run(['create', 'prod', '--label', 'by-hand']);
+    await at.run(['backup', 'prod', '--label', 'by-hand']);
     const ids = async (...options: string[]) =>
       outputSchemas.list
         .parse(await at.json(['list', ...options]))
@@ -80,7 +80,7 @@ describe('The command line in daily use', function () {
   });
 
   it('shows the result and next step of each check in "doctor"', async () => {
-    const { code, out, err } = await at.run(['doctor']);
+    const { code, out, err } = await at.run(['status', '--deep']);
     assert.equal(code, 1);
     assert.match(out, /^ok {4}configuration: .* has 3 clusters\.$/m);
     assert.match(out, /^ok {4}prod, connection: .* is healthy\.$/m);

@@ -65,8 +65,8 @@ describe('Five hundred clusters on a busy machine', function () {
       clusters[`c${i}`] = { system: 'consul', address: await start() };
     }
     await at.configure(clusters);
-    const { code, out, err } = await at.run(['clusters', '--timeout', '3', '--json']);
-    assert.equal(code, 0, err);
+    const { code, out, err } = await at.run(['status', '--timeout', '3', '--json']);
+    assert.equal(code, 4, err);
     const found = answers.parse(JSON.parse(out)).clusters;
     assert.equal(found.length, CLUSTERS);
     assert.deepEqual(

@@ -23,7 +23,7 @@ describe('A passphrase from the environment', function () {
         },
       });
       const create = (passphrase: string, args: string[] = [], former?: string) =>
-        at.run(['create', 'prod', ...args], {
+        at.run(['backup', 'prod', ...args], {
           CLUSTER_BACKUP_SECRET_KEY: passphrase,
           ...(former === undefined ? {} : { CLUSTER_BACKUP_SECRET_KEY_FORMER: former }),
         });
@@ -58,7 +58,7 @@ describe('A passphrase from the environment', function () {
       const encryption = { passphrase: { env: 'KEY' } };
       await at.configure({ prod: { system: 'consul', address: consul.address, encryption } });
       const run = (...args: string[]) => at.run(args, { KEY: 'open sesame' });
-      await run('create', 'prod');
+      await run('backup', 'prod');
       const file = /^.*\.snap\.gpg$/m.exec((await run('show', 'prod')).out.replace(/^File +/m, ''));
       const path = file?.[0] ?? assert.fail();
       const passwords = ['open sesame'];
@@ -90,10 +90,10 @@ describe('A passphrase from the environment', function () {
       const prod = { system: 'consul', address: consul.address };
       await change('saved');
       await at.configure({ prod });
-      await run('create prod', 'unused');
+      await run('backup prod', 'unused');
       const plain = (await at.backupFolderFiles()).find((name) => name.endsWith('.snap')) ?? '';
       await at.configure({ prod: { ...prod, encryption: { passphrase: { env: 'KEY' } } } });
-      await run('create prod', 'open sesame');
+      await run('backup prod', 'open sesame');
 
       for (const command of [
         'restore prod --only kv/mistyped',
@@ -102,7 +102,7 @@ describe('A passphrase from the environment', function () {
         await change(command);
         await run(`${command} --yes --passphrase-env OLD`, 'open seasme');
       }
-      const opened = await run('passphrase prod', 'open sesame');
+      const opened = await run('manage passphrase prod', 'open sesame');
       assert.equal(opened.match(/\.safety\.\S+\.gpg .*current passphrase/g)?.length, 3);
 
       const plan = `restore ${basename(plain)} --only kv/mistyped --dry-run`;
@@ -125,13 +125,13 @@ describe('A passphrase from the environment', function () {
       const copies = [join(folder.path, 'second disk')];
       await mkdir(join(folder.path, 'second disk'));
       await at.configure({ prod: { system: 'consul', address: consul.address, copies } });
-      assert.equal((await at.run(['create', 'prod'])).code, 0);
-      const args = ['passphrase', 'prod', '--encrypt-existing', '--yes'];
+      assert.equal((await at.run(['backup', 'prod'])).code, 0);
+      const args = ['manage', 'passphrase', 'prod', '--encrypt-again', '--yes'];
       assert.match((await at.run(args)).err, /Encryption is off.*--turn-on/s);
       const { code, out, err } = await at.run([...args, '--turn-on']);
       assert.equal(code, 0, err);
       assert.match(out, /not encrypted.*\nEncrypted: 1 backup and 1 copy\.\n$/s);
-      assert.match((await at.run(['passphrase', 'prod'])).out, /\.snap\.gpg .*current passphrase/);
+      assert.match((await at.run(['manage', 'passphrase', 'prod'])).out, /\.snap\.gpg .*current passphrase/);
       const copied = await readdir(join(folder.path, 'second disk'), { recursive: true });
       assert.equal(copied.filter((name) => name.endsWith('.snap')).length, 0);
       assert.equal(copied.filter((name) => name.endsWith('.snap.gpg')).length, 1);

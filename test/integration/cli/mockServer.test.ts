@@ -82,7 +82,6 @@ describe('The command line with a mock server', () => {
     const shown = await run('cat prod kv/a', script, true);
     assert.equal(shown.out, '\x1b[31mError:\x1b[0m \\u{1b}]0;title\\u{07}\\u{0d}');
     assert.equal((await run('cat prod kv/a', script)).out, words);
-    assert.equal((await run('--server web1 agent setup', script)).out, '');
   });
 
   it('says once which server a stored command needs, if this machine has clusters', async () => {

@@ -50,8 +50,8 @@ describe('A sixth system', function () {
   };
 
   it('is backed up, listed, shown and restored without changes to other code', async () => {
-    assert.match(await well('clusters'), /book +notebook +No backup +healthy/);
-    await well('create', 'book', '--label', 'shopping');
+    assert.match((await at.run(['status'])).out, /^book +Not restorable .*healthy/m);
+    await well('backup', 'book', '--label', 'shopping');
     const { backups } = (await at.json(['list', 'book'])) as {
       backups: { manifest: { id: string; file: string } }[];
     };
@@ -59,7 +59,7 @@ describe('A sixth system', function () {
     assert.ok(backup !== undefined && backup.file.endsWith('.notes'));
     assert.match(await well('list'), / copy +no +ok +shopping\n/);
     assert.match(await well('show', backup.id), /^Note +2$/m);
-    assert.match(await well('inspect', backup.id), /^Notebook backup\n[^]*Contents +2 Note\n/);
+    assert.match(await well('show', backup.id, '--contents'), /^Notebook backup\n[^]*Contents +2 Note\n/);
     await well('verify', backup.id);
 
     await writeFile(book, 'nothing\n');
@@ -70,8 +70,8 @@ describe('A sixth system', function () {
   });
 
   it('has the optional features that it implements, and no others', async () => {
-    assert.match(await well('contents', 'book'), /milk[^]*bread/);
-    const { err } = await at.run(['recover', 'book']);
+    assert.match(await well('ls', 'book', '--live'), /milk[^]*bread/);
+    const { err } = await at.run(['repair', 'book', '--step', 'first', '--yes']);
     assert.match(err, /A notebook has no guided recovery/);
   });
 
@@ -84,7 +84,7 @@ describe('A sixth system', function () {
 
   it('reports what is wrong with a damaged backup in its format', async () => {
     await writeFile(join(at.folder, 'cut.notes'), 'Notebook: 3 notes\nmilk\n');
-    const { code, err } = await at.run(['inspect', './cut.notes']);
+    const { code, err } = await at.run(['show', './cut.notes', '--contents']);
     assert.equal(code, 3);
     assert.match(err, /Some notes are missing\..*\[snapshot\.truncated\]/);
   });

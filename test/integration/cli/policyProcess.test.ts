@@ -36,7 +36,7 @@ describe('The policy commands as a process', function () {
       prod: { system: 'consul', address: consul.address, policy: { keepManual: 1 } },
     });
     const first = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup.manifest;
-    await at.run(['pin', first.id]);
+    await at.run(['manage', 'pin', first.id]);
     assert.match((await at.run(['backup', 'prod', '--dry-run'])).err, /deletes older backups/);
     assert.doesNotMatch((await at.run(['backup', 'prod'])).err, /Deleted/);
     assert.match((await at.run(['backup', '--all'])).err, /Deleted 1 backup of cluster "prod"/);
@@ -53,10 +53,10 @@ describe('The policy commands as a process', function () {
     await at.configure({ prod: { system: 'consul', address: consul.address, policy } });
     const ids: string[] = [];
     for (let n = 0; n < 3; n++) {
-      ids.push(outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id);
+      ids.push(outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup.manifest.id);
     }
     const [oldest = '', middle = ''] = ids;
-    assert.equal((await at.run(['pin', oldest])).code, 0);
+    assert.equal((await at.run(['manage', 'pin', oldest])).code, 0);
 
     const dry = pruned.parse(await at.json(['prune', 'prod', '--dry-run'])).prunes[0];
     assert.deepEqual(
@@ -73,7 +73,7 @@ describe('The policy commands as a process', function () {
       [middle],
     );
     assert.equal((await at.backupFolderFiles()).length, 4);
-    assert.equal((await at.run(['unpin', oldest])).code, 0);
+    assert.equal((await at.run(['manage', 'unpin', oldest])).code, 0);
     const again = pruned.parse(await at.json(['prune', 'prod', '--yes'])).prunes[0];
     assert.deepEqual(
       again.removed?.map(({ id }) => id),
@@ -89,7 +89,7 @@ describe('The policy commands as a process', function () {
     });
     const none = await at.run(['verify', 'prod', '--due']);
     assert.deepEqual([none.code, /No backups are due/.test(none.err)], [0, true], none.err);
-    const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
+    const { activities } = outputSchemas.activities.parse(await at.json(['manage', 'activities']));
     const kinds = activities.map(({ kind, state }) => `${kind} ${state}`);
     assert.equal(kinds.filter((kind) => kind === 'prune done').length, 2);
     assert.equal(kinds.filter((kind) => kind === 'verify done').length, 1, 'what was due, once');

@@ -57,7 +57,7 @@ describe('The command line as a process', function () {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     it(`cleans up and exits with 130 when it gets ${signal} during a backup`, async () => {
       proxy.inject({ kind: 'stall', after: 3000 }, { when: isSnapshot });
-      const { child, result } = at.start(['create', 'prod', '--json']);
+      const { child, result } = at.start(['backup', 'prod', '--json']);
       await isWriting();
       child.kill(signal);
       const { code, out, err } = await result;
@@ -66,15 +66,15 @@ describe('The command line as a process', function () {
       assert.equal(outputSchemas.errorLine.parse(JSON.parse(err)).category, 'cancelled');
       assert.deepEqual(await at.backupFolderFiles(), []);
       proxy.inject(undefined);
-      const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
+      const { activities } = outputSchemas.activities.parse(await at.json(['manage', 'activities']));
       assert.equal(activities[0]?.state, 'cancelled');
-      assert.equal((await at.run(['create', 'prod'])).code, 0, 'no lock may be left');
+      assert.equal((await at.run(['backup', 'prod'])).code, 0, 'no lock may be left');
     });
   }
 
   it('exits at once on a second signal', async () => {
     proxy.inject({ kind: 'stall', after: 3000 }, { when: isSnapshot });
-    const { child, result } = at.start(['create', 'prod']);
+    const { child, result } = at.start(['backup', 'prod']);
     await isWriting();
     child.kill('SIGINT');
     child.kill('SIGTERM');
@@ -83,17 +83,17 @@ describe('The command line as a process', function () {
 
   it('exits with 1 and stores nothing if the cluster is unreachable or cuts off the response', async () => {
     proxy.inject({ kind: 'cut', after: 3000 }, { when: isSnapshot });
-    const cut = await at.run(['create', 'prod']);
+    const cut = await at.run(['backup', 'prod']);
     assert.equal(cut.code, 1, cut.err);
     await at.configure({ prod: { system: 'consul', address: 'http://127.0.0.1:1' } });
-    const gone = await at.run(['create', 'prod']);
+    const gone = await at.run(['backup', 'prod']);
     assert.equal(gone.code, 1, gone.err);
     assert.deepEqual(await at.backupFolderFiles(), []);
   });
 
   it('stores no backup if the response ends early, whatever its status was', async () => {
     proxy.inject({ kind: 'end', after: 3000 }, { when: isSnapshot });
-    const { code, err } = await at.run(['create', 'prod']);
+    const { code, err } = await at.run(['backup', 'prod']);
     assert.notEqual(code, 0);
     assert.match(err, /\[(snapshot|consul|http)\.\w+\]/);
     assert.deepEqual(await at.backupFolderFiles(), []);
@@ -109,10 +109,10 @@ describe('The command line as a process', function () {
       },
     });
     const env = { CLUSTER_BACKUP_SECRET_BACKUPS: PASSPHRASE };
-    const missing = await at.run(['create', 'prod']);
+    const missing = await at.run(['backup', 'prod']);
     assert.equal(missing.code, 3);
     assert.match(missing.err, /Set CLUSTER_BACKUP_SECRET_BACKUPS/);
-    const { backup } = outputSchemas.create.parse(await at.json(['create', 'prod'], env));
+    const { backup } = outputSchemas.create.parse(await at.json(['backup', 'prod'], env));
     assert.match(backup.path, /\.snap\.gpg$/);
     assert.equal((await stat(backup.path)).mode & 0o077, 0);
 
@@ -157,7 +157,7 @@ describe('The command line as a process', function () {
     const secret: Answer = [/Passphrase for backups of cluster "prod": /, PASSPHRASE];
     // A new passphrase is typed twice.
     const again: Answer = [/Enter the passphrase again: /, PASSPHRASE];
-    const made = await typing(['create', 'prod'], [secret, again]);
+    const made = await typing(['backup', 'prod'], [secret, again]);
     assert.equal(made.code, 0, made.text);
     assert.ok(!made.text.includes(PASSPHRASE));
     assert.ok(made.text.includes('\r\x1b[KBacking up  '), made.text);
@@ -179,7 +179,7 @@ describe('The command line as a process', function () {
 
   it('explains a missing folder, a deleted folder, a wrong option and lost compression', async () => {
     const label = 'before the change: a/b';
-    const made = await at.json(['create', 'prod', '--label', label]);
+    const made = await at.json(['backup', 'prod', '--label', label]);
     const { manifest, path } = outputSchemas.create.parse(made).backup;
     assert.equal(manifest.label, label);
     assert.match(manifest.file, /Z-before-the-change-a-b-\w{6}\.snap$/);
@@ -220,11 +220,11 @@ describe('The command line as a process', function () {
       join(here, 'cluster-backup.jsonc'),
       JSON.stringify({ clusters: { other: { system: 'consul', address: proxy.address } } }),
     );
-    const { result } = at.start(['create', 'other'], { cwd: here });
+    const { result } = at.start(['backup', 'other'], { cwd: here });
     const { code, err } = await result;
     assert.equal(code, 2);
     assert.match(err, /\[core\.unknownCluster\]\nNext: .*--config cluster-backup\.jsonc/);
-    const named = at.start(['create', 'other', '--config', 'cluster-backup.jsonc'], { cwd: here });
+    const named = at.start(['backup', 'other', '--config', 'cluster-backup.jsonc'], { cwd: here });
     assert.equal((await named.result).code, 0);
   });
 
@@ -232,10 +232,10 @@ describe('The command line as a process', function () {
     const shell = (line: string) =>
       run('sh', ['-c', line], { cwd: at.folder, env: at.environment() });
     const cli = `'${process.execPath}' '${CLI}'`;
-    await shell(`${cli} create prod <&-`);
-    await shell(`${cli} create prod >&- 2>&-`);
+    await shell(`${cli} backup prod <&-`);
+    await shell(`${cli} backup prod >&- 2>&-`);
     const code = await shell(
-      `exec 4>&1; { ${cli} create prod; echo "code $?" >&4; } | { exec <&-; sleep 2; }`,
+      `exec 4>&1; { ${cli} backup prod; echo "code $?" >&4; } | { exec <&-; sleep 2; }`,
     );
     assert.equal(code, 'code 0\n');
     assert.equal(outputSchemas.list.parse(await at.json(['list'])).backups.length, 3);
@@ -247,14 +247,14 @@ describe('The command line as a process', function () {
     assert.match(await readFile(script, 'utf8'), /^#!\/usr\/bin\/env node\n/);
     assert.equal((await stat(script)).mode & 0o111, 0o111);
     const packaged = new CliWorkspace(at.folder, at.env, script);
-    const { backup } = outputSchemas.create.parse(await packaged.json(['create', 'prod']));
+    const { backup } = outputSchemas.create.parse(await packaged.json(['backup', 'prod']));
     outputSchemas.verify.parse(await packaged.json(['verify', backup.manifest.id]));
     outputSchemas.inspect.parse(
-      await packaged.json(['inspect', backup.manifest.id, '--kvdetails']),
+      await packaged.json(['show', backup.manifest.id, '--contents', '--kvdetails']),
     );
     const args = ['restore', backup.manifest.id, '--to', 'prod', '--yes'];
     assert.equal(outputSchemas.restore.parse(await packaged.json(args)).restored, true);
-    outputSchemas.delete.parse(await packaged.json(['delete', backup.manifest.id, '--yes']));
+    outputSchemas.delete.parse(await packaged.json(['manage', 'delete', backup.manifest.id, '--yes']));
     assert.equal((await packaged.run(['nope'])).code, 2);
   });
 });

@@ -131,20 +131,20 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
         prod: { system: 'consul', address: consul.address, encryption, copies },
       });
       const create = async () =>
-        outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+        outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup;
       const first = await backUpFirst(at);
-      const { out } = await at.run(['sheet']);
+      const { out } = await at.run(['manage', 'sheet']);
       assert.ok(!out.includes(PASSPHRASE.trim()));
       assert.match(out, /stored as the secret `key`/);
       const previous = { CLUSTER_BACKUP_SECRET_KEY_FORMER: 'the one before' };
-      const { out: withSecrets } = await at.run(['sheet', '--with-passphrases'], previous);
+      const { out: withSecrets } = await at.run(['manage', 'sheet', '--with-passphrases'], previous);
       assert.ok(withSecrets.includes(`\n${PASSPHRASE}\n`));
       assert.match(withSecrets, /^Previous passphrase:\n\n```\nthe one before$/m);
 
       // The sheet is older than the backup to restore, and the newest backup is not complete.
       await set('newer');
       const { path, manifest } = await create();
-      const deleted = await at.run(['delete', first.manifest.id, '--yes']);
+      const deleted = await at.run(['manage', 'delete', first.manifest.id, '--yes']);
       assert.equal(deleted.code, 0, deleted.err);
       const restored = await at.run(['restore', manifest.id, '--to', 'prod', '--yes']);
       assert.equal(restored.code, 0, restored.err);
@@ -161,7 +161,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
       }
 
       const sheetChecks = async (env: Record<string, string> = {}) => {
-        const { out: told } = await at.run(['doctor'], env);
+        const { out: told } = await at.run(['status', '--deep'], env);
         return told.split('\n').filter((line) => line.includes(', sheet: '));
       };
       assert.match((await sheetChecks()).join(), /^ok .*is up to date/);
@@ -174,7 +174,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
       const damaged = await create();
       await writeFile(damaged.path, (await readFile(damaged.path)).reverse());
       assert.notEqual((await at.run(['verify', damaged.manifest.id])).code, 0);
-      const { out: later } = await at.run(['sheet']);
+      const { out: later } = await at.run(['manage', 'sheet']);
       assert.ok(
         later.includes(`At risk, but restorable from backup ${damaged.manifest.id}`),
         later,
@@ -199,11 +199,11 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
       const prod = { system: 'consul', address: consul.address, encryption: 'none', copies };
       await at.configure({ prod });
       const create = async () => {
-        const { path } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+        const { path } = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup;
         return { name: basename(path), content: await readFile(path) };
       };
       const older = await create();
-      const { out: sheet } = await at.run(['sheet']);
+      const { out: sheet } = await at.run(['manage', 'sheet']);
       // Names have the time in seconds.
       const second = new Date().getSeconds();
       await waitFor(
@@ -254,12 +254,12 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
     }
 
     await writeFile(config, 'RCLONE_ENCRYPT_V0:\n' + Buffer.alloc(80).toString('base64'));
-    const { code, out, err } = await at.run(['sheet', '--json']);
+    const { code, out, err } = await at.run(['manage', 'sheet', '--json']);
     assert.equal(code, 4, err);
     assert.match(err, /"warning".*lacks the settings of rclone:my safe:consul.*RCLONE_CONFIG_PASS/);
     assert.match(out, /This page lacks the settings.*RCLONE_CONFIG_PASS/);
     assert.match(out, /"unread":[^]*"copies\.rclonePassword"/);
-    assert.match((await at.run(['doctor'])).out, /^WARN .*sheet: .*lacks the settings/m);
+    assert.match((await at.run(['status', '--deep'])).out, /^WARN .*sheet: .*lacks the settings/m);
   });
 
   it('gets a backup from a locked bucket of SeaweedFS, also after it was deleted @once', async () => {
@@ -414,7 +414,7 @@ secrets:
       assert.equal(before, 'kept\ncolour = "blue"\nhush');
       const parts = ['definitions', 'secrets', 'volumes'].flatMap((part) => ['--part', part]);
       await backUpFirst(at, ...parts);
-      const { out } = await at.run(['sheet']);
+      const { out } = await at.run(['manage', 'sheet']);
       await old.stop();
 
       // The commands that get the backup are the same for Consul, whose test tries every location.
@@ -449,7 +449,7 @@ secrets:
       await at.configure({ prod: { system: 'ucp', host: engine.host, encryption, copies } });
       await backUpFirst(at);
       const sums = await volumeChecksums(engine);
-      const { out } = await at.run(['sheet']);
+      const { out } = await at.run(['manage', 'sheet']);
       assert.match(out, /Last rehearsal: .*can't be rehearsed here/);
       const manager = { programs: [engine.cli], mounts: { '/var/run/docker.sock': engine.socket } };
       await removeUcp(engine);
@@ -476,7 +476,7 @@ secrets:
         authAddress: address,
       },
     });
-    const { code, out, err } = await at.run(['sheet']);
+    const { code, out, err } = await at.run(['manage', 'sheet']);
     assert.equal(code, 0, err);
     assert.deepEqual(stepsOf(out), []);
     const [, needs = '', dcos = '', upsun = ''] = out.split(/^## /m);

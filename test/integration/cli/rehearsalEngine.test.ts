@@ -39,7 +39,7 @@ describe('A rehearsal on a configured engine @repeatable', function () {
   const rehearseOn = async (host: string) => {
     const drill = { every: '1M', host };
     await at.configure({ prod: { system: 'swarm', host: manager.host, drill } });
-    return at.run(['rehearse', 'prod']);
+    return at.run(['verify', 'prod', '--restore']);
   };
   /** Lists everything on the rehearsal engine except its images. */
   const engineState = async () => [
@@ -67,7 +67,7 @@ describe('A rehearsal on a configured engine @repeatable', function () {
     at = new CliWorkspace(join(folder.path, 'one'));
     await at.configure({ prod: { system: 'swarm', host: manager.host } });
     // The worker's engine is not configured.
-    const made = await at.run(['create', 'prod']);
+    const made = await at.run(['backup', 'prod']);
     assert.match(made.err, /nodes that were not reached/);
   });
   after(async () => {

@@ -95,7 +95,7 @@ describe('A rehearsed restore of Consul @repeatable', function () {
   ): Promise<{ at: CliWorkspace; id: string; path: string }> => {
     const at = new CliWorkspace(join(folder.path, name), env);
     await at.configure({ prod: { system: 'consul', address: consul.address } });
-    const made = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+    const made = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup;
     return { at, id: made.manifest.id, path: made.path };
   };
 
@@ -103,7 +103,7 @@ describe('A rehearsed restore of Consul @repeatable', function () {
     const { at, id } = await backedUp('one');
     // From here on, the cluster itself is unreachable.
     await at.configure({ prod: { system: 'consul', address: env['CONSUL_HTTP_ADDR'] ?? '' } });
-    const { code, out, err } = await at.run(['rehearse', 'prod']);
+    const { code, out, err } = await at.run(['verify', 'prod', '--restore']);
     assert.equal(code, 0, err);
     assert.match(out, /^OK .*restored and compared in [\d.]+ s/);
     assert.deepEqual(trapped, []);
@@ -126,8 +126,8 @@ describe('A rehearsed restore of Consul @repeatable', function () {
         assert.equal(code, exit, err);
         assert.match(out + err, text);
       };
-      await expectRun(['create', 'prod'], 0, /can't show or compare its objects/);
-      await expectRun(['rehearse', 'prod'], 0, /^OK .* restored in [^]*not compared/);
+      await expectRun(['backup', 'prod'], 0, /can't show or compare its objects/);
+      await expectRun(['verify', 'prod', '--restore'], 0, /^OK .* restored in [^]*not compared/);
       await expectRun(['diff', 'prod'], 3, /contents\.notUnderstood/);
       await consul.request('DELETE', '/v1/kv/app/7');
       await expectRun(['restore', 'prod', '--to', 'prod', '--yes'], 4, /not compared/);
@@ -142,9 +142,9 @@ describe('A rehearsed restore of Consul @repeatable', function () {
     await writeFile(join(at.folder, 'consul'), enterpriseStandIn(consul.program), { mode: 0o755 });
     await writeFile(join(at.folder, 'licence'), `${LICENCE}\n`);
     const PATH = `${at.folder}:${env['PATH'] ?? ''}`;
-    assert.match((await at.run(['rehearse', id], { PATH })).err, /Set CONSUL_LICENSE_PATH/);
+    assert.match((await at.run(['verify', id, '--restore'], { PATH })).err, /Set CONSUL_LICENSE_PATH/);
     const CONSUL_LICENSE_PATH = join(at.folder, 'licence');
-    const { code, err } = await at.run(['rehearse', id], { PATH, CONSUL_LICENSE_PATH });
+    const { code, err } = await at.run(['verify', id, '--restore'], { PATH, CONSUL_LICENSE_PATH });
     assert.equal(code, 0, err);
   });
 
@@ -157,7 +157,7 @@ describe('A rehearsed restore of Consul @repeatable', function () {
     await writeFile(join(bin, 'consul'), marking, { mode: 0o755 });
     const rehearse = async () => {
       const PATH = `${bin}:${env['PATH'] ?? ''}`;
-      const { code, err } = await at.run(['rehearse', id, '--verbose'], { PATH });
+      const { code, err } = await at.run(['verify', id, '--restore', '--verbose'], { PATH });
       return { code, isMarked: existsSync(mark), isSaid: err.includes("can't be isolated") };
     };
     assert.deepEqual(await rehearse(), { code: 0, isMarked: false, isSaid: false });
@@ -209,7 +209,7 @@ describe('A rehearsed restore of Consul @repeatable', function () {
     const file = await open(path, 'r+');
     await file.write(Buffer.from('damage'), 0, 6, 200);
     await file.close();
-    const { code, err } = await at.run(['rehearse', id]);
+    const { code, err } = await at.run(['verify', id, '--restore']);
     assert.equal(code, 3, err);
     assert.match(err, /The restore rehearsal of .* failed/);
     const { drill } = shown.parse(await at.json(['show', id])).backup.manifest;
@@ -219,7 +219,7 @@ describe('A rehearsed restore of Consul @repeatable', function () {
   it('fails if there is neither a Consul program nor Docker', async () => {
     const { at, id } = await backedUp('three');
     const none = { PATH: '/nowhere', DOCKER_HOST: 'unix:///nowhere/docker.sock' };
-    const { code, err } = await at.run(['rehearse', id], none);
+    const { code, err } = await at.run(['verify', id, '--restore'], none);
     assert.equal(code, 1, err);
     assert.match(err, /\[consul\.noScratch\]/);
   });
@@ -239,7 +239,7 @@ describe('A rehearsed restore of Consul @repeatable', function () {
         `TMPDIR=${folder.path}`,
       ];
       // Runs on the engine's machine.
-      const program = ['/usr/bin/env', '-i', ...words, process.execPath, at.script, 'rehearse', id];
+      const program = ['/usr/bin/env', '-i', ...words, process.execPath, at.script, 'verify', id, '--restore'];
       const rehearse = () => runInNode(engine.node, ...(program as [string, ...string[]]));
       await assert.rejects(rehearse(), new RegExp(`docker pull consul:${consul.version}`));
 
@@ -275,7 +275,7 @@ describe('A rehearsed restore of Consul @repeatable', function () {
     const { at, id } = await backedUp('four');
     const temporary = join(at.folder, 'tmp');
     await mkdir(temporary);
-    const { child, result } = at.start(['rehearse', id], { env: { TMPDIR: temporary } });
+    const { child, result } = at.start(['verify', id, '--restore'], { env: { TMPDIR: temporary } });
     const files = () => readdir(temporary, { recursive: true });
     const has = async (name: string) => (await files()).some((path) => path.endsWith(name));
     await waitFor('its server to begin', async () => (await has('raft.db')) || undefined, {
@@ -322,7 +322,7 @@ describe('A rehearsed restore of a swarm @repeatable', function () {
       });
       await at.configure({ prod: { system: 'swarm', host: engine.host } });
       const create = async () =>
-        outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
+        outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup.manifest.id;
       const empty = await create();
       await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
       await engine.importBusybox('shell:1');
@@ -358,11 +358,11 @@ describe('A rehearsed restore of a swarm @repeatable', function () {
       // From here on, the cluster is unreachable.
       await engine.stopDaemon();
       const files = await at.backupFolderFiles();
-      const { code, out, err } = await at.start(['rehearse', id], { env }).result;
+      const { code, out, err } = await at.start(['verify', id, '--restore'], { env }).result;
       assert.equal(code, 0, err);
       assert.match(out, /^OK .* s: .*\b1 volume, 1 service\.$/m);
       assert.deepEqual(await at.backupFolderFiles(), files, 'a rehearsal makes no backup');
-      const nothing = await at.start(['rehearse', empty], { env }).result;
+      const nothing = await at.start(['verify', empty, '--restore'], { env }).result;
       assert.notEqual(nothing.code, 0);
       assert.match(nothing.err, /Nothing was rehearsed/);
       assert.doesNotMatch(nothing.out, /^OK/);
@@ -401,17 +401,17 @@ describe('A rehearsed restore of a swarm @repeatable', function () {
       });
       const engines = [{ host: worker.host, node: worker.hostname }];
       await place.configure({ prod: { system: 'swarm', host: manager.host, engines } });
-      const { id } = outputSchemas.create.parse(await place.json(['create', 'prod'])).backup
+      const { id } = outputSchemas.create.parse(await place.json(['backup', 'prod'])).backup
         .manifest;
       await writeFile(join(outside, 'file'), 'written since');
-      const { code, out, err } = await place.run(['rehearse', id]);
+      const { code, out, err } = await place.run(['verify', id, '--restore']);
       assert.equal(await readFile(join(outside, 'file'), 'utf8'), 'written since');
       assert.equal(code, 0, err);
       assert.match(out, /^OK .*\b3 volumes/);
       assert.doesNotMatch(err, /Not rehearsed/);
 
       for (const engine of swarm.engines) await importResticImage(engine);
-      const onNodes = await place.run(['rehearse', id], { PATH: '/nowhere' });
+      const onNodes = await place.run(['verify', id, '--restore'], { PATH: '/nowhere' });
       assert.match(onNodes.out, /^OK .*: 3 volumes/, onNodes.err);
       assert.match(onNodes.err, /Temporary volumes on \S+ and \S+ were used/);
       assert.equal(await readFile(join(outside, 'file'), 'utf8'), 'written since');

@@ -111,7 +111,7 @@ describe('The warnings of plain status', function () {
 
   it('name a typo in the only cluster, and do not say that there is none', async () => {
     await configure({ policy: { schedules: [{ interval: '1d', cuont: 9 }] } });
-    for (const command of ['status', 'repair', 'clusters']) {
+    for (const command of ['status', 'repair']) {
       const { out, err } = await at.run([command]);
       assert.match(err, /cuont/);
       assert.doesNotMatch(out + err, /no clusters|Nothing to repair/);

@@ -51,7 +51,7 @@ describe('The command line against a real swarm @repeatable', function () {
     Object.fromEntries((plan.changes ?? []).map((c) => [c.id, c.chosen ? c.action : 'out']));
 
   it('backs up and verifies without mentioning a Raft index', async () => {
-    const made = await at.run(['create', 'prod', '--label', 'all']);
+    const made = await at.run(['backup', 'prod', '--label', 'all']);
     assert.equal(made.code, 0, made.err);
     assert.match(made.out, /^Backed up "prod": .*\b2 services/m);
     assert.doesNotMatch(made.out, /index/);
@@ -107,10 +107,10 @@ describe('The command line against a real swarm @repeatable', function () {
   });
 
   it('lists the contents of the swarm, and backs up a selected part', async () => {
-    const { out } = await at.run(['contents', 'prod']);
+    const { out } = await at.run(['ls', 'prod', '--live']);
     assert.match(out, /shop_web .*service\/shop_web/);
     assert.match(out, /volume\/node1\/shop_data/);
-    const args = ['create', 'prod', '--no-part', 'volumes', '--only', 'stack:shop', '--json'];
+    const args = ['backup', 'prod', '--no-part', 'volumes', '--only', 'stack/shop', '--json'];
     const made = await at.run(args);
     assert.equal(made.code, 0, made.err);
     const { manifest } = outputSchemas.create.parse(JSON.parse(made.out)).backup;
@@ -121,27 +121,15 @@ describe('The command line against a real swarm @repeatable', function () {
   });
 
   it('compares a service in the backup with the current service', async () => {
-    const compare = () => at.run(['compare', id, 'service/shop_queue', '--to', 'prod']);
+    const compare = () => at.run(['diff', id, '--only', 'service/shop_queue']);
     const same = await compare();
     assert.equal(same.code, 0, same.err);
     await shop.engine.docker('service', 'update', '-d', '--env-add', 'NEW=1', 'shop_queue');
     const other = await compare();
     assert.equal(other.code, 1, other.err);
-    assert.match(other.out, /^\+.*NEW/m);
-    const only = await at.run(['diff', id, '--only', 'service/shop_queue']);
-    assert.equal(only.code, 1, only.err);
-    assert.match(only.out, /^~ service\/shop_queue\n[^]*^\+.*NEW/m);
-    // The update replaces a task, which may happen between the two listings.
-    const listBoth = async () => {
-      assert.deepEqual(
-        await at.json(['ls', 'prod', '--live']),
-        await at.json(['contents', 'prod']),
-      );
-      return true;
-    };
-    await waitFor('both commands to list the same', listBoth, { timeoutMs: 60_000 });
+    assert.match(other.out, /^~ service\/shop_queue\n[^]*^\+.*NEW/m);
     await shop.engine.docker('service', 'update', '-d', '--env-rm', 'NEW', 'shop_queue');
-    const gone = await at.run(['compare', id, 'service/shop_queue', '--to', 'next']);
+    const gone = await at.run(['diff', id, '--only', 'service/shop_queue', '--to', 'next']);
     assert.notEqual(gone.code, 0);
   });
 
@@ -222,7 +210,7 @@ describe('The command line against a real swarm @repeatable', function () {
     const skipped = await at.run(['restore', id, '--to', 'next', '--dry-run', '--json']);
     const skip = JSON.parse(skipped.out) as RestoreDocument;
     assert.equal(actions(skip)['service/shop_queue'], 'conflict');
-    const only = ['--only', 'service:shop_queue', '--conflict', 'rename'];
+    const only = ['--only', 'service/shop_queue', '--conflict', 'rename'];
     const renamed = await restore(
       '--to',
       'next',
@@ -287,13 +275,13 @@ describe('The command line against a real swarm @repeatable', function () {
   });
 
   it('refuses a stack that is not in the backup, and finds nothing to resume', async () => {
-    const args = ['restore', id, '--to', 'next', '--yes', '--only', 'stack:shopp'];
+    const args = ['restore', id, '--to', 'next', '--yes', '--only', 'stack/shopp'];
     assert.equal((await at.run(args)).code, 2);
-    const resumed = await at.run(['resume', 'next']);
+    const resumed = await at.run(['repair', 'next', '--clean-up']);
     assert.deepEqual([resumed.code, resumed.out], [0, '']);
     // Tasks of the restore may still be starting.
-    const recovered = async () => (await at.run(['recover', 'next'])).out;
-    const isHealthy = async () => (await recovered()).startsWith('healthy: ') || undefined;
+    const recovered = async () => (await at.run(['repair', 'next'])).out;
+    const isHealthy = async () => !(await recovered()).includes('Follow the steps') || undefined;
     await waitFor('the swarm at full strength', isHealthy, { timeoutMs: 120_000, everyMs: 500 });
   });
 

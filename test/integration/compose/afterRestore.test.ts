@@ -46,7 +46,7 @@ describe('After a restore of data', () => {
     const { code, out } = await at.tryRestore(
       backup,
       '--only',
-      'volume:shop_data',
+      'volume/shop_data',
       '--json',
       ...REPLACE,
     );
@@ -156,7 +156,7 @@ describe('After a restore of data', () => {
     const incremental = await at.backUp();
     await at.machine.write({ 'shop/site/a/page': 'new' });
     for (const backup of [inOneFile, incremental]) {
-      const { out, err } = await at.cli.run(['rehearse', backup, '--json']);
+      const { out, err } = await at.cli.run(['verify', backup, '--restore', '--json']);
       assert.match(out, /"folder": 3/, err + out);
     }
     assert.equal(await at.machine.sh('cat shop/site/a/page'), 'new');

@@ -44,7 +44,7 @@ describe('Deciding on mounted folders in the command line', () => {
   const statesIn = (document: unknown) => listing.parse(document).folders.map(({ state }) => state);
   const reasons = async () =>
     verdicts
-      .parse(await at.json(['clusters']))
+      .parse(JSON.parse((await at.run(['status', '--json'])).out))
       .clusters.flatMap(({ verdict }) => verdict.reasons.map(({ code }) => code));
 
   before(async () => {
@@ -65,7 +65,7 @@ describe('Deciding on mounted folders in the command line', () => {
     assert.deepEqual(statesIn(JSON.parse(added.out)), ['undecided', 'undecided', 'included']);
     assert.match(added.err, /lack 2 folders.*cluster-backup manage folders shop/);
 
-    const first = await at.run(['create', 'shop']);
+    const first = await at.run(['backup', 'shop']);
     assert.equal(first.code, 4, first.err);
     assert.match(
       first.err,
@@ -75,19 +75,19 @@ describe('Deciding on mounted folders in the command line', () => {
     assert.deepEqual(await reasons(), ['foldersUndecided']);
 
     const choice = ['--include', machine.path('photos'), '--exclude', 'films/'];
-    const states = statesIn(await at.json(['folders', 'shop', ...choice]));
+    const states = statesIn(await at.json(['manage', 'folders', 'shop', ...choice]));
     assert.deepEqual(states, ['excluded', 'included', 'included']);
     assert.match(await readFile(at.config, 'utf8'), /^\/\/ Made by a test/);
     assert.deepEqual(await reasons(), ['foldersPending']);
 
-    await at.json(['create', 'shop']);
+    await at.json(['backup', 'shop']);
     assert.deepEqual(await reasons(), []);
   });
 
   it('says that a requested file was excluded, but not that a mistyped one was', async () => {
     const include = [machine.path('films'), machine.path('photos')];
     await configure({ folders: { include, exclude: ['a'] } });
-    await at.json(['create', 'shop']);
+    await at.json(['backup', 'shop']);
     const inBackup = (path: string) => `folder/node1${machine.path(path)}`;
     for (const command of ['export shop saved --only', 'cat shop', 'ls shop']) {
       const { code, err } = await at.run([...command.split(' '), inBackup('shop/files/a')]);
@@ -112,17 +112,17 @@ describe('Deciding on mounted folders in the command line', () => {
     assert.equal(code, 0, text);
     assert.match(text.replace(/\s+/g, ' '), /1 folder left out and 1 folder not backed up/);
     assert.equal(text.match(/yes, no or later/g)?.length, 4, text);
-    const states = statesIn(await at.json(['folders', 'shop']));
+    const states = statesIn(await at.json(['manage', 'folders', 'shop']));
     assert.deepEqual(states, ['excluded', 'included', 'included']);
   });
 
   it('keeps a folder included after a backup that did not have it', async () => {
     await configure({ folders: { include: [machine.path('photos')], exclude: ['films/'] } });
-    await at.json(['create', 'shop']);
+    await at.json(['backup', 'shop']);
     await configure({ folders: { exclude: ['films/', 'photos/'] } });
-    await at.json(['create', 'shop']);
+    await at.json(['backup', 'shop']);
     await configure({ folders: { exclude: ['films/'] } });
-    const states = statesIn(await at.json(['folders', 'shop']));
+    const states = statesIn(await at.json(['manage', 'folders', 'shop']));
     assert.deepEqual(states, ['excluded', 'included', 'included']);
   });
 
@@ -141,11 +141,11 @@ describe('Deciding on mounted folders in the command line', () => {
 
   it('stores a choice for a cluster that does not respond, but none for a skipped path', async () => {
     await configure({ host: `unix://${join(at.folder, 'none.sock')}` });
-    const refused = await at.run(['folders', 'shop', '--include', '/mnt', '--include', '/proc']);
+    const refused = await at.run(['manage', 'folders', 'shop', '--include', '/mnt', '--include', '/proc']);
     assert.equal(refused.code, 2);
     assert.match(refused.err, /\/proc is never backed up, because/);
     assert.doesNotMatch(await readFile(at.config, 'utf8'), /"\/mnt"/);
-    const stored = await at.run(['folders', 'shop', '--include', '/mnt']);
+    const stored = await at.run(['manage', 'folders', 'shop', '--include', '/mnt']);
     assert.equal(stored.code, 0, stored.err);
     assert.match(stored.err, /The folders could not be listed/);
     assert.match(await readFile(at.config, 'utf8'), /"\/mnt"/);

@@ -89,7 +89,7 @@ describe('A rollback of a large volume from a backup in one file', () => {
     relay = await startRequestRelay({ path }, { path: machine.engine.socket });
     cli = new CliWorkspace(join(machine.site.folder, 'cli'));
     await cli.configure({ shop: { system: 'docker', host: `unix://${path}`, encryption: 'none' } });
-    backup = outputSchemas.create.parse(await cli.json(['create', 'shop'])).backup.manifest.id;
+    backup = outputSchemas.create.parse(await cli.json(['backup', 'shop'])).backup.manifest.id;
   });
   beforeEach(() => inData(`find . -mindepth 1 -delete; ${FILL}`));
   after(async () => {
@@ -161,7 +161,7 @@ describe('A rollback of a large volume from a backup in one file', () => {
     const { id, writtenBytes } = await rollBack();
     assert.equal(writtenBytes, 12);
     await inData('echo since > app/conf; echo since > app/pages/second; rm link');
-    await succeed('delete', backup, '--yes');
+    await succeed('manage', 'delete', backup, '--yes');
     await succeed('restore', id, '--go-back', '--yes');
     assert.equal(await inData(DESCRIBE), await atStop);
     assert.equal(await inData('cat rows other app/late'), 'later\nnewer\nnewer\n');

@@ -25,7 +25,7 @@ describe('The cluster type Docker', () => {
   const configure = (system: string) =>
     at.configure({ shop: { system, host: machine.engine.host, policy: { manualCount: 2 } } });
   const create = async () =>
-    outputSchemas.create.parse(await at.json(['create', 'shop'])).backup.manifest;
+    outputSchemas.create.parse(await at.json(['backup', 'shop'])).backup.manifest;
 
   /** Runs the commands at once, and returns the lines of their output that have a word of swarms. */
   async function swarmLines(...commands: string[]): Promise<string[]> {
@@ -67,13 +67,13 @@ describe('The cluster type Docker', () => {
 
   it('has no text about swarms, from the backup to the restore', async () => {
     await configure('docker');
-    const found = await swarmLines('create shop --mode consistent');
+    const found = await swarmLines('backup shop --mode consistent');
     const { id } = await create();
     found.push(
       ...(await swarmLines(
-        ...['clusters', 'contents shop', 'doctor', 'list', 'recover shop', 'sheet'],
-        ...['show', 'inspect', 'ls', 'verify'].map((command) => `${command} ${id}`),
-        ...['create shop --dry-run', 'folders shop'],
+        ...['status', 'ls shop --live', 'status --deep', 'list', 'repair shop', 'manage sheet'],
+        ...['show', 'show --contents', 'ls', 'verify'].map((command) => `${command} ${id}`),
+        ...['backup shop --dry-run', 'manage folders shop'],
       )),
       ...(await swarmLines(`restore ${id} --to shop --dry-run`)),
     );
@@ -87,8 +87,7 @@ describe('The cluster type Docker', () => {
     await configure('swarm');
     const earlier = await create();
     assert.match(earlier.file, /\.swarm\.tar$/);
-    assert.match((await at.run(['recover', 'shop'])).out, /nothing to recover/);
-    const lines = await swarmLines('doctor', `inspect ${earlier.id}`, 'recover shop');
+    const lines = await swarmLines('status --deep', `show ${earlier.id} --contents`, 'repair shop');
     assert.deepEqual(
       lines.filter((line) => !/Cluster type +swarm/.test(line)),
       [],
@@ -96,7 +95,7 @@ describe('The cluster type Docker', () => {
 
     await configure('docker');
     const [{ out: sheet }, plan] = await Promise.all([
-      at.run(['sheet']),
+      at.run(['manage', 'sheet']),
       at.run(['restore', earlier.id, '--to', 'shop', '--dry-run']),
     ]);
     assert.match(sheet, /Verdict when this page was printed: Restorable/);
@@ -136,7 +135,7 @@ describe('The cluster type Docker', () => {
       const { id, notes = [] } = await create();
       const step = /node1 is in a swarm[^]*Change "system" to "swarm"/;
       assert.match(notes.join(), step);
-      assert.match((await at.run(['doctor'])).out.replace(/\s+/g, ' '), step);
+      assert.match((await at.run(['status', '--deep'])).out.replace(/\s+/g, ' '), step);
       assert.match((await at.run(['ls', id])).out, /^.*\bnode\b/m);
       await at.configure({});
       await at.run(['init', 'found', '--no-encrypt'], {

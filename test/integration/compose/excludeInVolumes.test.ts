@@ -98,7 +98,7 @@ for (const [format, incremental, version] of [
       assert.match(await type(`show ${backup} --contents`), /left out: \*\.log, \/cache/);
       assert.match((await cli.run(['cat', backup, `${VOLUME}/app.log`])).err, /excluded/);
       await type(`verify ${backup}`);
-      await type(`rehearse ${backup}`);
+      await type(`verify ${backup} --restore`);
     });
 
     it('stay in a restore from an export', async () => {

@@ -65,7 +65,7 @@ describe('The loss of a machine with a Compose project', function () {
         policy: { schedules: [{ interval: '1d', count: 7 }], before: [{ command: ['sync'] }] },
       },
     });
-    await lost.json(['create', 'prod']);
+    await lost.json(['backup', 'prod']);
     await rm(lost.folder, { recursive: true });
   });
   after(() => Promise.all([machine.remove(), s3.stop()]));
@@ -103,7 +103,7 @@ describe('The loss of a machine with a Compose project', function () {
     assert.match(await readFile(at.config, 'utf8'), /^ +\/\/ "before": \[\{"command":\["sync"\]/m);
     const { code, err } = await at.run(['agent', '--once']);
     assert.equal(code, 0, err);
-    const { manifest } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+    const { manifest } = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup;
     const media = manifest.folders?.find(({ path }) => path === machine.path('media'));
     assert.ok(media);
     assert.deepEqual([manifest.encryption.kind, media.undecided], ['passphrase', undefined]);

@@ -39,7 +39,7 @@ describe('What is protected on a machine with Compose', () => {
   const status = async () =>
     statusSchema.parse(JSON.parse((await at.run(['status', '--json'])).out)).clusters[0];
   const codes = async () => (await status()).verdict.reasons.map(({ code }) => code);
-  const backUp = (...args: string[]) => at.run(['create', 'shop', ...args]);
+  const backUp = (...args: string[]) => at.run(['backup', 'shop', ...args]);
   const inWeb = (script: string) => machine.engine.docker('exec', 'shop-web-1', 'sh', '-c', script);
   const onMachine = (script: string) =>
     run('nsenter', [
@@ -52,7 +52,7 @@ describe('What is protected on a machine with Compose', () => {
       script,
     ]);
 
-  /** Runs the `acknowledge` of the first reason, as it is printed. */
+  /** Runs the `repair --acknowledge` of the first reason, as it is printed. */
   async function acknowledge(): Promise<void> {
     const next = (await status()).verdict.reasons[0]?.next ?? '';
     const [, command = ''] = /"cluster-backup (repair \S+ --acknowledge [^"]*)"/.exec(next) ?? [];
@@ -108,7 +108,7 @@ describe('What is protected on a machine with Compose', () => {
     assert.match(out, /keep.*contents of stack\/shop/);
     await acknowledge();
     assert.match((await at.run(['status'])).out, /repair shop --acknowledge stack\/shop/);
-    await at.json(['acknowledge', 'shop', 'stack/*', '--yes']);
+    await at.json(['repair', 'shop', '--acknowledge', 'stack/*', '--yes']);
     assert.match((await at.run(['prune', 'shop', '--yes'])).out, /Deleted 2 backups/);
   });
 
@@ -228,7 +228,7 @@ describe('What is protected on a machine with Compose', () => {
           'sh',
           process.execPath,
           CLI,
-          'create',
+          'backup',
           'shop',
         ],
         { env: { ...at.environment(), PATH: process.env['PATH'] } },

@@ -77,8 +77,8 @@ describe('The recovery sheet of a machine with Compose @repeatable', () => {
     // The steps depend on the backup, not only on the cluster's type.
     await at.configure({ shop: { system: 'swarm', host: engine.host, encryption } });
     const parts = ['definitions', 'secrets', 'volumes', 'images'];
-    await at.json(['create', 'shop', ...parts.flatMap((part) => ['--part', part])]);
-    const { out: sheet } = await at.run(['sheet']);
+    await at.json(['backup', 'shop', ...parts.flatMap((part) => ['--part', part])]);
+    const { out: sheet } = await at.run(['manage', 'sheet']);
     await machine.lose();
     await engine.docker('rmi', 'own:1');
 

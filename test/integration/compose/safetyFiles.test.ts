@@ -144,7 +144,7 @@ describe('The safety backup of a restore of single files', () => {
     const script = `gpg --homedir "$1" --batch --no-autostart --pinentry-mode loopback --passphrase "$2" -qd "$0" |
       tar -xO --wildcards '*.gz' | tar -xzO ./rows`;
     assert.equal(await run('sh', ['-c', script, path, site.fixture.folder, PASSPHRASE]), 'newer\n');
-    const { code, err } = await cli.run(['rehearse', manifest.id]);
+    const { code, err } = await cli.run(['verify', manifest.id, '--restore']);
     assert.notEqual(code, 0);
     assert.match(err, /has only the files that a restore has changed/);
   });

@@ -52,7 +52,7 @@ describe('The printed ways out of an unfinished restore', () => {
     await first.configure({
       shop: { ...project.cluster, encryption: { passphrase: { env: 'WORDS' } } },
     });
-    file = outputSchemas.create.parse(await first.json(['create', 'shop'])).backup.path;
+    file = outputSchemas.create.parse(await first.json(['backup', 'shop'])).backup.path;
     at = new CliWorkspace(join(folder, 'new machine'), { ...env, CLUSTER_BACKUP_CONFIG: '' });
     await at.configure({ shop: project.cluster });
   });
@@ -62,8 +62,8 @@ describe('The printed ways out of an unfinished restore', () => {
     const { code, err } = await interrupt('SIGINT');
     assert.equal(code, 130, err);
     assert.match(err, /Half restored: .*Kept stopped: .*shop-db-1/);
-    assert.match((await run('clusters')).out, /RESTORE UNFINISHED/);
-    assert.match((await run('doctor')).out, /repair shop --go-back --config/);
+    assert.match((await run('status')).out, /RESTORE UNFINISHED/);
+    assert.match((await run('status', '--deep')).out, /repair shop --go-back --config/);
     for (const command of ['status', 'repair'])
       assert.match((await run(command)).out, /is unfinished.*\n.*repair shop --go-back --config/);
     await followExample(
@@ -81,10 +81,10 @@ describe('The printed ways out of an unfinished restore', () => {
   it('finish after a kill, on another machine', async () => {
     await interrupt('SIGKILL');
     // Cleans up, so that only the manifests on this machine remember the restore.
-    assert.match((await run('resume', 'shop')).out, /is unfinished/);
+    assert.match((await run('repair', 'shop', '--clean-up')).out, /is unfinished/);
     const other = new CliWorkspace(join(at.folder, 'other'), at.env);
     await other.configure({ shop: project.cluster });
-    const args = ['resume', 'shop', '--config', other.config, '--passphrase-env', 'WORDS'];
+    const args = ['repair', 'shop', '--clean-up', '--config', other.config, '--passphrase-env', 'WORDS'];
     const { code, out } = await other.run(args);
     assert.equal(code, 0);
 
@@ -92,7 +92,7 @@ describe('The printed ways out of an unfinished restore', () => {
     assert.deepEqual(await project.states(), ['backup']);
     const isNeeded = async () => (await run('list', '--json')).out.includes('neededBy');
     assert.equal(await isNeeded(), true);
-    await run('resume', 'shop');
+    await run('repair', 'shop', '--clean-up');
     assert.equal(await isNeeded(), false);
   });
 
@@ -104,7 +104,7 @@ describe('The printed ways out of an unfinished restore', () => {
       [[]],
     );
     await rename(file, `${file}.gone`);
-    const { err } = await run('resume', 'shop', '--finish', '--yes');
+    const { err } = await run('repair', 'shop', '--finish', '--yes');
     assert.match(err, /needs a backup that is not available/);
 
     assert.match(await runPrinted(err, '--keep'), /mix of two states/);

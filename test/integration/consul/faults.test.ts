@@ -101,7 +101,7 @@ describe('Consul: over a faulty connection', function () {
     const backUpIfListFails = async (status: number, body: string) => {
       const when = (_: string, path: string) => path.startsWith('/v1/acl/auth-methods');
       proxy.inject({ kind: 'answer', status, body }, { when });
-      const { code, out } = await cli.run(['create', 'prod', '--json']);
+      const { code, out } = await cli.run(['backup', 'prod', '--json']);
       const { gaps = [] } = outputSchemas.create.parse(JSON.parse(out)).backup.manifest;
       return { code, causes: gaps.map(({ cause }) => cause), text: gaps[0]?.text ?? '' };
     };

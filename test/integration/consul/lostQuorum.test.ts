@@ -16,6 +16,7 @@ const recoverySchema = z.object({
     steps: z.array(z.object({ id: z.string(), commands: z.array(z.string()) })),
   }),
 });
+const repairSchema = z.object({ clusters: z.tuple([recoverySchema]) });
 const settingsSchema = z.looseObject({ ports: z.looseObject({ server: z.number() }) });
 const SERVERS = [0, 1, 2];
 const PATIENCE = { timeoutMs: 90_000 };
@@ -75,7 +76,8 @@ describe('Consul: three servers with ACLs and TLS, through each loss @repeatable
   /** Dead servers count as alive for some seconds, so this waits for the summary. */
   async function printedSteps(summary: RegExp): Promise<(id: string) => string[]> {
     const read = async () => {
-      const { recovery } = recoverySchema.parse(await at.json(['recover', 'prod']));
+      const { out } = await at.run(['repair', 'prod', '--json']);
+      const [{ recovery }] = repairSchema.parse(JSON.parse(out)).clusters;
       assert.match(recovery.summary, summary);
       return recovery.steps;
     };
@@ -91,7 +93,7 @@ describe('Consul: three servers with ACLs and TLS, through each loss @repeatable
   it('backs up without one server, and saves and recovers the last server', async () => {
     assert.doesNotMatch((await command('status')).text, NO_SPARE);
     assert.equal((await command('repair')).text, 'Nothing to repair in prod. ');
-    const healthy = await command('recover', 'prod');
+    const healthy = await command('repair', 'prod', '--step', 'save');
     assert.equal(healthy.code, 2);
     assert.match(healthy.text, /has a leader.* nothing to recover/);
 

@@ -160,12 +160,12 @@ describe('Consul behind a proxy', function () {
         no_proxy: '',
       });
       await cli.configure({ prod: { system: 'consul', ...connection } });
-      const untrusted = await cli.run(['create', 'prod']);
+      const untrusted = await cli.run(['backup', 'prod']);
       assert.ok(
         untrusted.err.includes(`The proxy ${HTTPS_PROXY} has a certificate`),
         untrusted.err,
       );
-      const trusted = await cli.run(['create', 'prod'], { NODE_EXTRA_CA_CERTS: caFile });
+      const trusted = await cli.run(['backup', 'prod'], { NODE_EXTRA_CA_CERTS: caFile });
       assert.equal(trusted.code, 0, trusted.err);
       front.close();
     });

@@ -49,7 +49,7 @@ describe('Consul: random clusters, backed up and restored to an empty one', func
           to: { system: 'consul', address: target.address, token, ...encryption },
         });
         const before = await readConsulState(source);
-        const { id } = outputSchemas.create.parse(await at.json(['create', 'from'])).backup
+        const { id } = outputSchemas.create.parse(await at.json(['backup', 'from'])).backup
           .manifest;
         const args = ['restore', id, '--to', 'to', '--no-safety-backup', '--yes'];
         const { code, out, err } = await at.run(args);

@@ -43,7 +43,7 @@ describe('Consul: the manual commands in the documentation @repeatable', functio
         encryption: { passphrase: { env: 'PASSPHRASE' } },
       },
     });
-    const created = await place.run(['create', 'prod']);
+    const created = await place.run(['backup', 'prod']);
     assert.equal(created.code, 0, created.err);
     await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('changed'));
     const backupFolder = join(place.backupFolder, 'prod');

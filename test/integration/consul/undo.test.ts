@@ -373,7 +373,7 @@ describe('Consul: undo', function () {
     ]);
     assert.deepEqual(await valuesBelow('gone/'), { [path.slice(3)]: 'one' });
     await set(path.slice(3), 'four');
-    assert.equal((await cli.run([...undo, '--overwrite', path, '--yes'])).code, 0);
+    assert.equal((await cli.run([...undo, '--conflict', `${path}=replace`, '--yes'])).code, 0);
     assert.equal((await cli.run(['diff', from, to, '--only', `${path}/`])).code, 1);
     await send('DELETE', '/v1/kv/gone/?recurse');
   });
@@ -480,7 +480,7 @@ describe('Consul: undo', function () {
     const reported = [...out.matchAll(/done: kv\/(.*)/g)].map(([, key]) => key);
     assert.deepEqual(reported, deleted, out + err);
     assert.match(err, /cancelled after 32 of 100 changes/);
-    const { activities } = outputSchemas.activities.parse(await cli.json(['activities']));
+    const { activities } = outputSchemas.activities.parse(await cli.json(['manage', 'activities']));
     assert.equal(activities[0]?.state, 'cancelled');
 
     await runPrinted(cli, out);
@@ -491,7 +491,7 @@ describe('Consul: undo', function () {
     const at = new CliWorkspace(join(folders.folder, 'going-back'), cli.env);
     await at.configure({ prod: { ...prod, encryption: { passphrase: { env: 'TOKEN' } } } });
     await set('private/url', 'db.old');
-    await at.json(['create', 'prod']);
+    await at.json(['backup', 'prod']);
     await send('DELETE', '/v1/kv/private/url');
     const restored = await at.json(['restore', 'prod', '--only', 'kv/private/', '--yes']);
     const { safetyBackup } = restored as { safetyBackup: string };
@@ -512,7 +512,7 @@ describe('Consul: undo', function () {
       await at.configure({ prod });
       const keys = ['later/a', 'later/b'];
       for (const key of keys) await set(key, 'old');
-      const { backup } = outputSchemas.create.parse(await at.json(['create', 'prod']));
+      const { backup } = outputSchemas.create.parse(await at.json(['backup', 'prod']));
       if (restore === 'created keys') await send('DELETE', '/v1/kv/later/?recurse');
       else for (const key of keys) await set(key, 'new');
       const only = restore === 'replaced everything' ? [] : ['--only', 'kv/later/'];
@@ -542,7 +542,7 @@ describe('Consul: undo', function () {
     const at = new CliWorkspace(join(folders.folder, 'new-machine'), cli.env);
     await at.configure({ prod: { ...prod, encryption: { passphrase: { env: 'TOKEN' } } } });
     await set('moved/url', 'db.old');
-    const { id } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest;
+    const { id } = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup.manifest;
     await set('moved/url', 'db.new');
     await at.configure({ prod });
     const given = ['--yes', '--passphrase-env', 'TOKEN'];
@@ -559,7 +559,7 @@ describe('Consul: undo', function () {
     ])) as UndoResult;
     assert.ok(undone.revert);
     await at.json(['restore', undone.safetyBackup ?? '', ...given]);
-    await at.json(['create', 'prod']);
+    await at.json(['backup', 'prod']);
 
     const { backups } = outputSchemas.list.parse(await at.json(['list']));
     assert.deepEqual(
@@ -572,7 +572,7 @@ describe('Consul: undo', function () {
     const at = new CliWorkspace(join(folders.folder, 'keys'), cli.env);
     const backUpValue = async (value: string) => {
       await set('locked/url', value);
-      const { manifest } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+      const { manifest } = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup;
       // A time selects a backup to the second.
       await sleep(Math.max(0, 1000 - (Date.now() - Date.parse(manifest.created))));
       return ['--at', manifest.created];

@@ -95,7 +95,7 @@ for (const server of [POSTGRES, MARIADB]) {
         `printf '%s\\n' '#!/bin/sh' 'exec /usr/bin/mariadb-backup "$@" >/dev/full' >/usr/sbin/mariadb-backup
         chmod 755 /usr/sbin/mariadb-backup`,
       );
-      const said = await succeed('create shop --no-part images');
+      const said = await succeed('backup shop --no-part images');
       await at.exec(SHOP_DB, 'rm /usr/sbin/mariadb-backup');
       assert.match(said, /mariadb-backup: .*No space left.*read in a pause instead/);
       assert.doesNotMatch(said, /Connecting to|does not need this/);

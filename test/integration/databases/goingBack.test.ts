@@ -80,14 +80,14 @@ describe('Going back after a restore into a running PostgreSQL', () => {
   it('does not take that file for a backup of the cluster', async () => {
     const newest = await at.cli.run(['show', 'shop']);
     assert.ok(newest.out.includes(backup), newest.out + newest.err);
-    assert.match((await at.cli.run(['rehearse', safety])).err, /can't be rehearsed/);
+    assert.match((await at.cli.run(['verify', safety, '--restore'])).err, /can't be rehearsed/);
     assert.match((await at.cli.run(['diff', backup, safety])).err, /The rest has no differences/);
   });
 
   it('still frees space in the repositories next to that file', async () => {
     const { id } =
       (await safetyManifests()).find((manifest) => manifest.id !== safety) ?? assert.fail();
-    const { code, err } = await at.cli.run(['delete', id, '--yes']);
+    const { code, err } = await at.cli.run(['manage', 'delete', id, '--yes']);
     assert.equal(code, 0, err);
     assert.doesNotMatch(err, /No space is freed/);
   });

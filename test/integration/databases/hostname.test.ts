@@ -47,7 +47,7 @@ describe('A busy MongoDB replica set under a generated host name', () => {
     const second = await at.backUp();
     await at.machine.engine.docker('rm', '-f', DB);
     await at.machine.up('shop', SHOP);
-    await at.restore(second, '--only', 'volume:shop_db', '--conflict', 'replace');
+    await at.restore(second, '--only', 'volume/shop_db', '--conflict', 'replace');
     assert.equal(await query(ADD_ORDER), 3);
     const containerId = () => at.machine.engine.docker('inspect', '-f', '{{.Id}}', DB);
     const restored = await containerId();

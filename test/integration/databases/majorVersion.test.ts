@@ -66,7 +66,7 @@ describe('The load of a dump into another image', function () {
     await at.machine.up('shop', project('postgres:18', OLD_MOUNT));
     const advice = /at \/var\/lib\/postgresql instead of \/var\/lib\/postgresql\/data/;
     assert.match(await refusalOf(backup, DUMP), advice);
-    assert.match(await refusalOf(backup, 'volume:shop_db', '--conflict', 'replace'), advice);
+    assert.match(await refusalOf(backup, 'volume/shop_db', '--conflict', 'replace'), advice);
 
     await at.machine.write({ 'shop/compose.yaml': blocks('yaml').join('') });
     await follow(printedBlock('docs/databases.md', 'A new major version #2'));
@@ -138,11 +138,11 @@ describe('The load of a dump into another image', function () {
       assert.match(await refusalOf(backup, 'dump/db/postgres'), advice);
       // With the image of the backup, a volume gets its files back, and no dump is loaded.
       if (image === 'postgres:18')
-        assert.match(await refusalOf(backup, 'volume:db', '--conflict', 'replace'), advice);
+        assert.match(await refusalOf(backup, 'volume/db', '--conflict', 'replace'), advice);
       await inVolume('ls /db/newer /db/PG_VERSION');
     }
     await docker('service update -d --no-resolve-image --image postgres:18 db');
-    await at.restore(backup, '--only', 'volume:db', '--conflict=replace', '--no-safety-backup');
+    await at.restore(backup, '--only', 'volume/db', '--conflict=replace', '--no-safety-backup');
     await inVolume('ls /db/18/docker/PG_VERSION');
   });
 });

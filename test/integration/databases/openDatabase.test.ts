@@ -20,7 +20,7 @@ describe('An earlier state of a database', () => {
     await at.configure({ encryption: { passphrase: { env: 'PASSPHRASE' } } });
     await shop.sql('shop', 'CREATE TABLE visits AS SELECT 1 AS n');
     tuesday = await at.backUp();
-    await at.cli.json(['copy', 'shop', '--to', location]);
+    await at.cli.json(['manage', 'copy', 'shop', '--to', location]);
     await shop.sql(
       'shop',
       'DROP TABLE customers; DELETE FROM orders WHERE n > 10; INSERT INTO visits VALUES (2)',
@@ -84,12 +84,12 @@ describe('An earlier state of a database', () => {
   });
 
   it('is in no backup while it is open, and is removed after a kill', async () => {
-    const { child, result } = at.cli.start(['open-database', tuesday], { stdio: 'pipe' });
+    const { child, result } = at.cli.start(['manage', 'open-database', tuesday], { stdio: 'pipe' });
     await waitFor('the database', async () => (await objectsOn(at)).length === 4 || undefined, {
       timeoutMs: 60_000,
       everyMs: 250,
     });
-    const { out } = await at.cli.run(['inspect', await at.backUp(), '--json']);
+    const { out } = await at.cli.run(['show', await at.backUp(), '--contents', '--json']);
     const temporary = (await objectsOn(at)).filter((name) => !name.startsWith('shop'));
     assert.equal(temporary.length, 2);
     for (const name of temporary) assert.ok(!out.includes(name), name);

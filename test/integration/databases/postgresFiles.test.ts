@@ -64,7 +64,7 @@ describe('The files of a busy PostgreSQL', () => {
       );
       await at.exec(DB, HOLD_BACKUP);
       if (step.includes('checkpoint')) await at.exec(DB, freezeIdleCheckpointer(checkpointer));
-      const { child, result } = at.cli.start(['create', 'shop', '--no-part', 'images']);
+      const { child, result } = at.cli.start(['backup', 'shop', '--no-part', 'images']);
       const isReached = `SELECT 1 FROM pg_stat_activity WHERE application_name = 'cluster-backup' AND ${state}`;
       await at.until(DB, `psql -U boss shop -Atc "${isReached}" | grep .`);
       assert.equal(await sql('shop', OURS), '2');
@@ -97,7 +97,7 @@ describe('The files of a busy PostgreSQL', () => {
     const backup = await at.backUp();
     assert.deepEqual(await reasonsOf(at), []);
     assert.equal(await sql('shop', OURS), '0');
-    const rehearsed = await at.cli.run(['rehearse', backup]);
+    const rehearsed = await at.cli.run(['verify', backup, '--restore']);
     assert.match(rehearsed.out, /shop-replica-1: started from/, rehearsed.err);
 
     await at.machine.lose();
@@ -134,7 +134,7 @@ volumes: { all: {} }
     const backup = await at.backUp();
     assert.deepEqual(await reasonsOf(at), []);
     assert.equal(await sql('shop', OURS), '0');
-    assert.match((await at.cli.run(['rehearse', backup])).out, /shop-db-1: started from/);
+    assert.match((await at.cli.run(['verify', backup, '--restore'])).out, /shop-db-1: started from/);
     await at.machine.lose();
     assert.doesNotMatch(await at.restore(backup), /Loaded from a dump/);
     await at.exec(DB, `[ -f /uploads/${await sql('shop', 'SELECT max(n) FROM uploads')} ]`);
@@ -163,7 +163,7 @@ volumes: { db: {}, old: {} }
     await sql('shop', 'CREATE TABLE orders TABLESPACE old AS SELECT generate_series(1, 700)');
     await sql('shop', 'ALTER DATABASE template1 SET idle_session_timeout = 1');
     const backup = await at.backUp();
-    const { out, err } = await at.cli.run(['rehearse', backup]);
+    const { out, err } = await at.cli.run(['verify', backup, '--restore']);
     assert.match(out, /shop-db-1: started from .* 700 rows/, err);
     assert.doesNotMatch(out + err, /not started from its files|from its dump/);
     await at.machine.lose();

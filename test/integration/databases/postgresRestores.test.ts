@@ -72,7 +72,7 @@ describe('Restores of PostgreSQL', () => {
     await at.restore(
       backup,
       '--only',
-      'volume:shop_db',
+      'volume/shop_db',
       '--conflict',
       'replace',
       '--no-safety-backup',
@@ -117,7 +117,7 @@ describe('Restores of PostgreSQL', () => {
     assert.notEqual(failed.code, 0);
     assert.match(failed.err, /helper\(\) does not exist[^]*ignoreLoadErrors=yes[^]*--go-back/);
     assert.equal(await at.machine.engine.docker('ps', '--quiet'), '');
-    const back = await at.cli.run(['resume', 'shop', '--go-back', '--yes']);
+    const back = await at.cli.run(['repair', 'shop', '--go-back', '--yes']);
     assert.equal(back.code, 0, back.err);
     assert.equal(await sql('shop', 'SELECT sum(n) FROM picky'), '15');
 
@@ -142,10 +142,10 @@ describe('Restores of PostgreSQL', () => {
     );
     const backup = await at.backUp();
     assert.doesNotMatch((await at.cli.run(['status'])).out, /not dumped/);
-    const rehearsed = await at.cli.run(['rehearse', backup]);
+    const rehearsed = await at.cli.run(['verify', backup, '--restore']);
     assert.equal(rehearsed.code, 0, rehearsed.err);
     await sql('lat', 'CREATE TABLE later AS SELECT 1 n');
-    const half = await at.tryRestore(backup, '--only', 'volume:shop_new', '--conflict', 'replace');
+    const half = await at.tryRestore(backup, '--only', 'volume/shop_new', '--conflict', 'replace');
     assert.match(half.out + half.err, /database\.split/);
     await at.machine.lose();
     await at.restore(backup);
@@ -158,15 +158,15 @@ describe('Restores of PostgreSQL', () => {
     assert.match(out, /have\s+failed/);
     assert.match(out, new RegExp(`^${DUMP} .*${backup}`, 'm'));
     assert.doesNotMatch(out, /--acknowledge\s+dump/);
-    assert.notEqual((await at.cli.run(['acknowledge', 'shop', DUMP, '--yes'])).code, 0);
-    const failed = await at.cli.run(['rehearse', 'shop']);
+    assert.notEqual((await at.cli.run(['repair', 'shop', '--acknowledge', DUMP, '--yes'])).code, 0);
+    const failed = await at.cli.run(['verify', 'shop', '--restore']);
     assert.equal(failed.code, 3);
     assert.match(failed.err.replace(/\s+/g, ' '), new RegExp(`${DUMP} in backup ${backup}`));
     const plan = await at.cli.run(['restore', 'shop', '--conflict', 'replace', '--dry-run']);
     assert.match(plan.out, /may be damaged \[core\.undumped\]/);
     assert.match((await at.tryRestore(backup, '--only', DUMP, '--dry-run')).out, /no longer uses/);
     const acknowledge = async (id: string) =>
-      (await at.cli.run(['acknowledge', 'shop', id, '--yes'])).code;
+      (await at.cli.run(['repair', 'shop', '--acknowledge', id, '--yes'])).code;
     assert.equal(await acknowledge('folder/*'), 0);
     assert.notEqual(await acknowledge(DUMP), 0);
   });
@@ -253,7 +253,7 @@ volumes: { db: {} }
       DB,
       `PGPASSWORD=first psql -U postgres -c "ALTER ROLE postgres PASSWORD 'second'"`,
     );
-    const create = () => at.cli.run(['create', 'shop', '--no-part', 'images']);
+    const create = () => at.cli.run(['backup', 'shop', '--no-part', 'images']);
     assert.match(
       (await create()).err,
       /set "user" and "passwordVariable" or "passwordFile" for "shop\/db"/,

@@ -63,7 +63,7 @@ describe('A busy RabbitMQ under a generated host name', () => {
     const printed = await at.restore(
       backup,
       '--only',
-      'volume:shop_queues',
+      'volume/shop_queues',
       '--conflict',
       'replace',
     );
@@ -73,7 +73,7 @@ describe('A busy RabbitMQ under a generated host name', () => {
 
   it('is a problem if it keeps another name', async () => {
     await at.machine.up('shop', SHOP.replace('    image:', '    hostname: other\n    image:'));
-    const choices = ['--only', 'volume:shop_queues', '--conflict', 'replace'];
+    const choices = ['--only', 'volume/shop_queues', '--conflict', 'replace'];
     const { code, out } = await at.tryRestore(backup, ...choices);
     assert.equal(code, 4, out);
     assert.match(out, /NOT WORKING[^]*its\s+queues/);

@@ -25,7 +25,7 @@ describe('Redis', () => {
   const withScript = (script: string, more = '') =>
     start(`entrypoint: [sh, -c], command: [${JSON.stringify(script)}], ${more}`);
   const assertDumped = async () => {
-    const { out } = await machine().cli.run(['inspect', await machine().backUp(), '--json']);
+    const { out } = await machine().cli.run(['show', await machine().backUp(), '--contents', '--json']);
     assert.match(out, /dump\/shop-db-1\/redis/);
   };
 

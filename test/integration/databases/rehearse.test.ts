@@ -31,7 +31,7 @@ describe('A rehearsal of a database', () => {
   }
 
   async function rehearse(id: string, env: Record<string, string> = WITHOUT_DOCKERD) {
-    const { code, out, err } = await at.cli.run(['rehearse', id], env);
+    const { code, out, err } = await at.cli.run(['verify', id, '--restore'], env);
     return { code, text: out + err, recorded: (await manifestOf(id)).drill };
   }
 
@@ -41,7 +41,7 @@ describe('A rehearsal of a database', () => {
     const wrapper = `printf '#!/bin/sh\\n"%s.real" "$@" | %s\\n' "$program" "${filter}"`;
     await at.exec(SHOP_DB, `${find}; mv $program $program.real; ${wrapper} >$program`);
     await at.exec(SHOP_DB, 'chmod 755 "$(find / -xdev -name pg_dump.real | sed s/.real$//)"');
-    await at.cli.run(['create', 'shop', '--no-part', 'images', ...args]);
+    await at.cli.run(['backup', 'shop', '--no-part', 'images', ...args]);
     await at.exec(SHOP_DB, `${find}; mv $program.real $program`);
     return (await manifestOf()).id;
   }
@@ -66,7 +66,7 @@ describe('A rehearsal of a database', () => {
   it('starts the database if it can start no engine, and the verdict says so', async () => {
     await at.configure({ databases: { 'shop/db': { query: 'SELECT count(*) FROM orders' } } });
     const backup = await at.backUp();
-    const { code, out, err } = await at.cli.run(['rehearse', backup], WITHOUT_DOCKERD);
+    const { code, out, err } = await at.cli.run(['verify', backup, '--restore'], WITHOUT_DOCKERD);
     assert.equal(code, 0, err);
     assert.match(out, /shop-db-1: started from this backup in \d+ s, 2 tables, 1,002 rows\./);
     assert.match(err, /Temporary volumes on node1/);

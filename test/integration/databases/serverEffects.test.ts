@@ -30,7 +30,7 @@ describe('The restore of the volume of a PostgreSQL by Bitnami', () => {
     const { out, err } = await at.tryRestore(
       backup,
       '--only',
-      'volume:shop_db',
+      'volume/shop_db',
       '--conflict',
       'replace',
     );

@@ -39,9 +39,9 @@ describe('Setting up dumps', () => {
     await writeFile(at.cli.config, `// mine\n${await readFile(at.cli.config, 'utf8')}`);
     await at.backUp();
     assert.deepEqual(await codes(), ['liveDatabase']);
-    const { out } = await at.cli.run(['databases', 'shop']);
+    const { out } = await at.cli.run(['manage', 'databases', 'shop']);
     assert.deepEqual(out.match(/PostgreSQL.*read live/g)?.length, 1, out);
-    await at.cli.json(['databases', 'shop', '--dump']);
+    await at.cli.json(['manage', 'databases', 'shop', '--dump']);
     assert.match(await readFile(at.cli.config, 'utf8'), /^\/\/ mine/);
     await at.backUp();
     assert.deepEqual(await codes(), []);
@@ -49,7 +49,7 @@ describe('Setting up dumps', () => {
 
   it('allows the pause only on request, and says what is paused', async () => {
     await at.configure({ databases: false, pause: false });
-    await at.cli.json(['databases', 'shop', '--dump']);
+    await at.cli.json(['manage', 'databases', 'shop', '--dump']);
     assert.doesNotMatch(await readFile(at.cli.config, 'utf8'), /"pause": ?true/);
     const { code, err } = await at.cli.run(['manage', 'databases', 'shop', '--pause']);
     assert.equal(code, 0, err);

@@ -22,7 +22,7 @@ describe('Busy SQLite databases', () => {
 
   it('are at risk until dumps are on, and then come back with their transactions', async () => {
     await at.configure({ databases: false });
-    const { code, err } = await at.cli.run(['create', 'shop', '--no-part', 'images']);
+    const { code, err } = await at.cli.run(['backup', 'shop', '--no-part', 'images']);
     assert.equal(code, 0);
     assert.match(err.replace(/\s+/g, ' '), /shop_data \(SQLite in app\.db, SQLite in state\)/);
     const [reason] = await reasonsOf(at);
@@ -35,7 +35,7 @@ describe('Busy SQLite databases', () => {
     const rounds = await backUpWhileBusy(at, () => committedIn(at));
     const [{ backup }] = rounds;
     assert.deepEqual(await reasonsOf(at), []);
-    const { code: rehearsed, out, err: log } = await at.cli.run(['rehearse', backup]);
+    const { code: rehearsed, out, err: log } = await at.cli.run(['verify', backup, '--restore']);
     assert.equal(rehearsed, 0, log);
     assert.match(out + log, /started from .* 4 tables/);
     await restoreEach(at, rounds, (committed, printed) => {

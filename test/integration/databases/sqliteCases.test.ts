@@ -47,7 +47,7 @@ describe('SQLite files', () => {
     await at.exec(APP, 'rm /usr/bin/sh');
     const backup = await at.backUp();
     assert.deepEqual(await reasonsOf(at), []);
-    assert.doesNotMatch((await at.cli.run(['databases', 'shop'])).out, /other\.db/);
+    assert.doesNotMatch((await at.cli.run(['manage', 'databases', 'shop'])).out, /other\.db/);
     await at.machine.lose();
     await at.restore(backup);
     await assertCommitted(at, committed);
@@ -75,7 +75,7 @@ describe('SQLite files', () => {
     assert.equal(await reasonAfterBackup(), '');
     await at.configureIncremental({ databases: false });
     assert.match(await reasonAfterBackup(), /^liveDatabase: .*app\.db, SQLite in state/);
-    await at.cli.json(['acknowledge', 'shop', 'volume/node1/shop_data', '--yes']);
+    await at.cli.json(['repair', 'shop', '--acknowledge', 'volume/node1/shop_data', '--yes']);
     assert.equal(await reasonAfterBackup(), '');
   });
 

@@ -49,7 +49,7 @@ describe('The load of a dump in a swarm', function () {
     const { out, err } = await at.tryRestore(
       backup,
       '--only',
-      'volume:db',
+      'volume/db',
       '--conflict',
       'replace',
       '--dry-run',

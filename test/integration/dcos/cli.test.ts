@@ -55,7 +55,7 @@ describe('The command line against the mock of DC/OS', function () {
   const until = (what: string, isSo: () => boolean) =>
     waitFor(what, () => Promise.resolve(isSo() || undefined), { timeoutMs: 60_000, everyMs: 20 });
   const create = async (label: string) =>
-    hostedOutputSchemas.create.parse(await json(['create', 'prod', '--label', label])).hosted;
+    hostedOutputSchemas.create.parse(await json(['backup', 'prod', '--label', label])).hosted;
 
   it('reports in doctor a platform without backups, with the command that makes one', async () => {
     const found = await runDoctor(at);
@@ -67,19 +67,19 @@ describe('The command line against the mock of DC/OS', function () {
 
   it('shows the plan of a backup, then creates, lists, filters and shows the backup', async () => {
     const { plan } = hostedOutputSchemas.createPlan.parse(
-      await json(['create', 'prod', '--dry-run']),
+      await json(['backup', 'prod', '--dry-run']),
     );
     const codes = plan.items.map(({ code }) => code);
     for (const code of ['dcos.marathonRestarts', 'dcos.covers', 'dcos.staysThere']) {
       assert.ok(codes.includes(code), codes.join());
     }
     assert.equal(count(CREATE), 0);
-    await call(['create', 'prod', '--label', '.ab'], 2);
+    await call(['backup', 'prod', '--label', '.ab'], 2);
     assert.equal(count(CREATE), 0);
 
     const made = await create('nightly');
     assert.deepEqual([made.name, made.state, made.stateText], ['nightly', 'ready', 'STATUS_READY']);
-    const { out, err } = await call(['create', 'prod', '--label', 'weekly']);
+    const { out, err } = await call(['backup', 'prod', '--label', 'weekly']);
     assert.match(out, /^Backed up "prod": weekly-[0-9a-f-]{36}, ready\n/);
     assert.match(err, /Marathon restarts/);
     assert.match(err, /The restart itself stops no task/);
@@ -88,20 +88,20 @@ describe('The command line against the mock of DC/OS', function () {
 
     const list = async (...args: string[]) =>
       hostedOutputSchemas.list
-        .parse(await json(['hosted', 'list', 'prod', ...args]))
+        .parse(await json(['list', 'prod', '--platform', ...args]))
         .hosted.map(({ name }) => name);
     assert.deepEqual(await list(), ['weekly', 'nightly']);
     assert.deepEqual(await list('--label', 'night'), ['nightly']);
     assert.deepEqual(await list('--state', 'failed'), []);
 
-    const shown = hostedOutputSchemas.show.parse(await json(['hosted', 'show', 'prod', 'nightly']));
+    const shown = hostedOutputSchemas.show.parse(await json(['show', 'nightly', '--cluster', 'prod']));
     assert.deepEqual(shown.hosted, made);
-    const text = (await call(['hosted', 'show', 'prod', made.id.slice(0, 12)])).out;
+    const text = (await call(['show', made.id.slice(0, 12), '--cluster', 'prod'])).out;
     assert.match(text, new RegExp(`^ID +${made.id}$`, 'm'));
     assert.match(text, /^DC\/OS version +2\.1$/m);
     assert.match(text, /^Kept +Until /m);
     assert.match(text, /^marathon +ready$/m);
-    await call(['hosted', 'show', 'prod', 'no-such-backup'], 2);
+    await call(['show', 'no-such-backup', '--cluster', 'prod'], 2);
   });
 
   it('plans a restore, and runs it after a confirmation and a safety backup', async () => {
@@ -109,17 +109,17 @@ describe('The command line against the mock of DC/OS', function () {
     const { id } = await create('good-day');
     server.groups = { id: '/', apps: [{ id: '/late' }] };
     const dry = hostedOutputSchemas.restore.parse(
-      await json(['hosted', 'restore', 'prod', id, '--dry-run']),
+      await json(['restore', id, '--platform', '--to', 'prod', '--dry-run']),
     );
     assert.deepEqual([dry.restored, dry.plan.possible, dry.plan.safetyBackup], [false, true, true]);
     const killed = dry.plan.items.find(({ code }) => code === 'dcos.tasksKilled');
     assert.equal(killed?.destructive, true);
-    const { err } = await call(['hosted', 'restore', 'prod', id], 2);
+    const { err } = await call(['restore', id, '--platform', '--to', 'prod'], 2);
     assert.match(err, /\[cli\.confirmationNeeded\]/);
     assert.equal(count(RESTORE), 0);
 
     const done = hostedOutputSchemas.restore.parse(
-      await json(['hosted', 'restore', 'prod', id, '--yes']),
+      await json(['restore', id, '--platform', '--to', 'prod', '--yes']),
     );
     assert.equal(done.restored, true);
     assert.match(done.safetyBackup ?? '', /^before-restore-/);
@@ -127,12 +127,12 @@ describe('The command line against the mock of DC/OS', function () {
     assert.deepEqual(server.groups, before);
     assert.equal(count(RESTORE), 1);
 
-    const without = ['hosted', 'restore', 'prod', id, '--yes', '--no-safety-backup'];
+    const without = ['restore', id, '--platform', '--to', 'prod', '--yes', '--no-safety-backup'];
     const again = await call(without);
     assert.match(again.out, /WARNING: No safety backup/);
     assert.match(again.out, /Restored "prod" from good-day\./);
     assert.equal(count(CREATE), 2);
-    const { out } = await call(['hosted', 'show', 'prod', id]);
+    const { out } = await call(['show', id, '--cluster', 'prod']);
     assert.match(
       out,
       /^Restore \d+ from this backup: done.*\n +Time +\d{4}-\d\d-\d\d .* (ago|\(just now)\)$/m,
@@ -143,16 +143,16 @@ describe('The command line against the mock of DC/OS', function () {
     const other = server.addBackup('night-long');
     const id = server.addBackup('night');
     const dry = hostedOutputSchemas.delete.parse(
-      await json(['hosted', 'delete', 'prod', 'night', '--dry-run']),
+      await json(['manage', 'delete', 'night', '--cluster', 'prod', '--dry-run']),
     );
     assert.deepEqual([dry.deleted, dry.plan.backup.id], [false, id]);
     assert.match(
-      (await call(['hosted', 'delete', 'prod', id], 2)).err,
+      (await call(['manage', 'delete', id, '--cluster', 'prod'], 2)).err,
       /\[cli\.confirmationNeeded\]/,
     );
     assert.equal(count(DELETE), 0);
     const done = hostedOutputSchemas.delete.parse(
-      await json(['hosted', 'delete', 'prod', 'night', '--yes']),
+      await json(['manage', 'delete', 'night', '--cluster', 'prod', '--yes']),
     );
     assert.equal(done.deleted, true);
     assert.deepEqual(
@@ -160,7 +160,7 @@ describe('The command line against the mock of DC/OS', function () {
       [other],
     );
     const last = hostedOutputSchemas.delete.parse(
-      await json(['hosted', 'delete', 'prod', other, '--dry-run']),
+      await json(['manage', 'delete', other, '--cluster', 'prod', '--dry-run']),
     );
     assert.deepEqual(
       last.plan.items.map(({ code }) => code),
@@ -170,30 +170,30 @@ describe('The command line against the mock of DC/OS', function () {
 
   it('reports the cause of a failure and exits with 1, or with 3 for a refusal', async () => {
     server.injectBackupFault({ kind: 'fails', reason: 'no space left on device' });
-    const failed = await call(['create', 'prod', '--label', 'broken', '--json'], 1);
+    const failed = await call(['backup', 'prod', '--label', 'broken', '--json'], 1);
     const told = failed.err.split('\n').filter((text) => text.includes('"type":"error"'));
     const error = outputSchemas.errorLine.parse(JSON.parse(told[0] ?? ''));
     assert.equal(error.code, 'dcos.backupFailed');
     assert.match(error.message, /marathon: no space left on device/);
-    const shown = hostedOutputSchemas.show.parse(await json(['hosted', 'show', 'prod', 'broken']));
+    const shown = hostedOutputSchemas.show.parse(await json(['show', 'broken', '--cluster', 'prod']));
     assert.equal(shown.hosted.error, 'marathon: no space left on device');
     assert.equal(shown.hosted.parts?.[0]?.error, 'no space left on device');
-    const listed = await call(['hosted', 'list', 'prod']);
+    const listed = await call(['list', 'prod', '--platform']);
     assert.match(listed.err, /marathon of broken failed: no space left on device/);
-    const refused = await call(['hosted', 'restore', 'prod', 'broken', '--yes'], 3);
+    const refused = await call(['restore', 'broken', '--platform', '--to', 'prod', '--yes'], 3);
     assert.match(refused.err, /\[core\.notRestorable\]/);
 
     server.injectBackupFault({ kind: 'stuck' });
-    const stuck = await call(['create', 'hasty', '--label', 'stuck-one'], 1);
+    const stuck = await call(['backup', 'hasty', '--label', 'stuck-one'], 1);
     assert.match(stuck.err, /Last status: STATUS_BACKING_UP.*\[dcos\.silent\]/s);
-    assert.match((await call(['create', 'prod'], 3)).err, /making the backup stuck-one-/);
-    const { err } = await call(['hosted', 'list', 'prod'], 3, { DCOS_PW: 'a wrong password' });
+    assert.match((await call(['backup', 'prod'], 3)).err, /making the backup stuck-one-/);
+    const { err } = await call(['list', 'prod', '--platform'], 3, { DCOS_PW: 'a wrong password' });
     assert.match(err, /\[dcos\.badLogin\]/);
     assert.ok(!err.includes('a wrong password'));
   });
 
   it('exports Marathon’s groups into the backup folder, and compares them with the live ones', async () => {
-    const made = await call(['create', 'prod', '--mode', 'export', '--label', 'groups']);
+    const made = await call(['backup', 'prod', '--mode', 'export', '--label', 'groups']);
     assert.match(made.out, /^Exported "prod"/);
     assert.equal(count(CREATE), 0);
     const [file = ''] = (await at.backupFolderFiles()).filter((name) =>
@@ -203,19 +203,17 @@ describe('The command line against the mock of DC/OS', function () {
     const { backups } = outputSchemas.list.parse(await json(['list', 'prod']));
     const id = backups[0]?.manifest.id ?? '';
     await call(['verify', id]);
-    await call(['compare', id, 'marathonGroup//', '--to', 'prod']);
+    await call(['diff', id]);
     server.groups.apps = [{ id: '/new', cmd: 'sleep 1' }];
-    const { out } = await call(['compare', id, 'marathonGroup//', '--to', 'prod'], 1);
-    assert.match(out, /^\+.*sleep 1/m);
     const added = await call(['diff', id, '--only', 'marathonApp//new'], 1);
     assert.match(added.out, /^\+.*sleep 1/m);
   });
 
   it('lets a second backup wait while one is running', async () => {
     server.settings.backup = { looks: 100, milliseconds: 0 };
-    const first = at.start(['create', 'prod', '--label', 'first-one']);
+    const first = at.start(['backup', 'prod', '--label', 'first-one']);
     await until('it to be looked at', () => count(POLL) > 0);
-    const second = at.start(['create', 'prod', '--label', 'second-one']);
+    const second = at.start(['backup', 'prod', '--label', 'second-one']);
     let said = '';
     second.child.stderr?.on('data', (text: string) => (said += text));
     await until('the second one to wait', () => said.includes('Waiting for the backup'));
@@ -230,7 +228,7 @@ describe('The command line against the mock of DC/OS', function () {
   });
 
   for (const [name, args, line] of [
-    ['a backup', ['create', 'prod', '--label', 'cut-off'], CREATE],
+    ['a backup', ['backup', 'prod', '--label', 'cut-off'], CREATE],
     [
       'a restore',
       ['hosted', 'restore', 'prod', 'good-day', '--yes', '--no-safety-backup'],
@@ -247,12 +245,12 @@ describe('The command line against the mock of DC/OS', function () {
       child.kill('SIGKILL');
       await result;
       // The next backup is refused because the service is still busy, not because of our lock.
-      const busy = await call(['create', 'prod', '--label', 'after-it'], 3);
+      const busy = await call(['backup', 'prod', '--label', 'after-it'], 3);
       assert.match(busy.err, /making the backup cut-off-|restoring the backup good-day-/);
       await waitFor(
         'the service to be done',
         async () => {
-          const { hosted } = hostedOutputSchemas.list.parse(await json(['hosted', 'list', 'prod']));
+          const { hosted } = hostedOutputSchemas.list.parse(await json(['list', 'prod', '--platform']));
           const open = (state: string) => state === 'inProgress' || state === 'restoring';
           return (
             hosted.every((one) => !open(one.state) && !one.restores?.some((r) => open(r.state))) ||
@@ -265,7 +263,7 @@ describe('The command line against the mock of DC/OS', function () {
       await waitFor(
         'the journal to say that it was cut off',
         async () => {
-          const { activities } = outputSchemas.activities.parse(await json(['activities']));
+          const { activities } = outputSchemas.activities.parse(await json(['manage', 'activities']));
           return activities.some(({ state }) => state === 'interrupted') || undefined;
         },
         { timeoutMs: 100_000, everyMs: 500 },

@@ -48,15 +48,15 @@ describe('DC/OS: the Marathon export on the command line', function () {
   });
 
   const make = async (cluster: string): Promise<Listed> => {
-    const made = await at.run(['create', cluster, '--mode', 'export', '--json']);
+    const made = await at.run(['backup', cluster, '--mode', 'export', '--json']);
     assert.equal(made.code, 0, made.err);
     const { backups } = (await at.json(['list', cluster])) as { backups: Listed[] };
     const [newest] = backups;
     assert.ok(newest);
     return newest;
   };
-  const compare = (source: string, id: string, cluster = 'prod') =>
-    at.run(['compare', source, id, '--to', cluster]);
+  const compare = (source: string, path = 'marathonApp//shop/web', cluster = 'prod') =>
+    at.run(['diff', source, '--only', path, '--to', cluster]);
 
   it('contains the definitions without the fields that Marathon adds, and restarts nothing', async () => {
     const { path, manifest } = await make('prod');
@@ -83,34 +83,27 @@ describe('DC/OS: the Marathon export on the command line', function () {
 
   it('equals the cluster until the cluster is changed', async () => {
     const { path, manifest: _manifest } = await make('prod');
-    const ids = ['marathonGroup//', 'marathonGroup//shop', 'marathonApp//shop/web'];
-    for (const id of [...ids, 'marathonPod//shop/cache']) {
-      const same = await compare(path, id);
-      assert.equal(same.code, 0, `${id} ${same.out} ${same.err}`);
-    }
     const web = mockServer.groups.groups?.[0]?.apps?.[0];
     assert.ok(web);
     assert.equal((await at.run(['diff', path])).code, 0);
     web['instances'] = 7;
     const changed = await at.run(['diff', path]);
     assert.match(changed.out, /^~ .*shop\/web\n$/, changed.err);
-    for (const id of ids) {
-      const { code, out } = await compare(path, id);
-      assert.equal(code, 1, id);
-      const lines = out.split('\n').filter((line) => /^[-+] /.test(line));
-      assert.deepEqual(
-        lines.map((line) => line.replace(/\s+/g, ' ')),
-        ['- "instances": 3,', '+ "instances": 7,'],
-      );
-    }
-    const untouched = await compare(path, 'marathonGroup//monitoring');
+    const { code, out } = await compare(path);
+    assert.equal(code, 1);
+    const lines = out.split('\n').filter((line) => /^[-+] /.test(line));
+    assert.deepEqual(
+      lines.map((line) => line.replace(/\s+/g, ' ')),
+      ['- "instances": 3,', '+ "instances": 7,'],
+    );
+    const untouched = await compare(path, 'marathonPod//shop/cache');
     assert.equal(untouched.code, 0, untouched.out);
 
     mockServer.groups.groups = [];
-    const gone = await compare(path, 'marathonGroup//shop');
+    const gone = await compare(path);
     assert.equal(gone.code, 1);
-    assert.match(gone.err, /is not in/);
-    const unknown = await compare(path, 'marathonGroup//nowhere');
+    assert.match(gone.out, /^- marathonApp\/\/shop\/web$/m);
+    const unknown = await compare(path, 'marathonApp//nowhere');
     assert.equal(unknown.code, 2, unknown.err);
   });
 
@@ -118,23 +111,23 @@ describe('DC/OS: the Marathon export on the command line', function () {
     const { path } = await make('prod');
     const verified = await at.run(['verify', path]);
     assert.equal(verified.code, 0, verified.err);
-    const inspected = await at.run(['inspect', path]);
+    const inspected = await at.run(['show', path, '--contents']);
     assert.equal(inspected.code, 0, inspected.err);
     assert.match(inspected.out, /not a backup/);
     assert.match(inspected.out, /App +\/shop\/web +marathonApp\/\/shop\/web/);
     const copy = join(folder.path, 'somewhere.txt');
     await copyFile(path, copy);
-    const told = (await at.json(['inspect', copy])) as { items: { id: string }[] };
+    const told = (await at.json(['show', copy, '--contents'])) as { items: { id: string }[] };
     assert.equal(told.items[0]?.id, 'marathonGroup//');
-    assert.equal((await compare(copy, 'marathonGroup//shop')).code, 0);
+    assert.equal((await compare(copy)).code, 0);
 
     const text = await readFile(path, 'utf8');
     await writeFile(copy, text.slice(0, -100));
-    const cut = await at.run(['inspect', copy]);
+    const cut = await at.run(['show', copy, '--contents']);
     assert.equal(cut.code, 3);
     assert.match(cut.err, /snapshot\.truncated/);
     await writeFile(copy, text.replace('"instances": 3', '"instances": 4'));
-    const damaged = await compare(copy, 'marathonGroup//shop');
+    const damaged = await compare(copy);
     assert.equal(damaged.code, 3);
     assert.match(damaged.err, /snapshot\.badChecksum/);
     assert.equal((await at.run(['verify', copy])).code, 3);
@@ -144,31 +137,31 @@ describe('DC/OS: the Marathon export on the command line', function () {
     const { path } = await make('sealed');
     assert.match(path, /\.marathon\.json\.gpg$/);
     assert.ok(!(await readFile(path)).includes('shop/web'));
-    const same = await compare(path, 'marathonGroup//shop', 'sealed');
+    const same = await compare(path, undefined, 'sealed');
     assert.equal(same.code, 0, same.err);
-    const inspected = await at.run(['inspect', path]);
+    const inspected = await at.run(['show', path, '--contents']);
     assert.match(inspected.out, /marathonApp\/\/shop\/web/, inspected.err);
   });
 
-  it('has its apps listed by "contents", with the number of running tasks', async () => {
-    const { out } = await at.run(['contents', 'prod']);
+  it('has its apps listed by "ls --live", with the number of running tasks', async () => {
+    const { out } = await at.run(['ls', 'prod', '--live']);
     assert.match(out, /marathonApp\/\/shop\/web/);
     assert.match(out, /3 of 3 running/);
   });
 
   it('fails with the reason if Marathon denies access or responds in an unknown format', async () => {
-    const denied = await at.run(['create', 'blind', '--mode', 'export']);
+    const denied = await at.run(['backup', 'blind', '--mode', 'export']);
     assert.equal(denied.code, 3, denied.err);
     assert.match(denied.err, /dcos:adminrouter:service:marathon/);
     const fault = (body: string) =>
       mockServer.injectFault({ kind: 'answer', status: 200, body }, { line: /\/v2\/groups/ });
     fault(`{"id":"/","apps":${'['.repeat(5000)}${']'.repeat(5000)}}`);
-    const deep = await at.run(['create', 'prod', '--mode', 'export']);
+    const deep = await at.run(['backup', 'prod', '--mode', 'export']);
     assert.equal(deep.code, 1, deep.err);
     assert.match(deep.err, /nested/);
     mockServer.injectFault(undefined);
     fault('{"id":"/","apps":[{"no":"id"}]}');
-    const other = await at.run(['create', 'prod', '--mode', 'export']);
+    const other = await at.run(['backup', 'prod', '--mode', 'export']);
     assert.match(other.err, /unknown format/);
     mockServer.injectFault(undefined);
     mockServer.injectFault({ kind: 'cut', when: 'inBody' }, { line: /\/v2\/groups/, times: 1 });

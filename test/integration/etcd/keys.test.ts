@@ -45,7 +45,7 @@ describe('An etcd with a password', () => {
     assert.doesNotMatch(await site.run(['find', id, 'first']), /password/);
     assert.equal((await site.cli.run(['diff', id])).out, '- key/lock\n');
     assert.match(
-      await site.run(['rehearse', id], 0, { PATH: etcd.env['PATH'] ?? '' }),
+      await site.run(['verify', id, '--restore'], 0, { PATH: etcd.env['PATH'] ?? '' }),
       /^OK .*\b4 keys/,
     );
   });
@@ -56,18 +56,18 @@ describe('An etcd with a password', () => {
     const db = join(site.folder, 'db');
     await writeFile(zip, zipped(bytes));
     await writeFile(db, bytes.subarray(0, -32));
-    assert.match(await site.run(['inspect', zip]), /etcd snapshot.*Free space.*\/app\/a/);
+    assert.match(await site.run(['show', zip, '--contents']), /etcd snapshot.*Free space.*\/app\/a/);
     assert.match(await site.run(['verify', db]), /has no hash/);
   });
 
   it('gets single keys back, but none that changed after the plan', async () => {
     await put('/app/a', 'second');
     await etcd.etcdctl(['del', '/app/b']);
-    const plan = await planRestore(site, backup, only('key:/app/'));
+    const plan = await planRestore(site, backup, only('key//app/'));
     assert.deepEqual(actionsOf(plan), { 'key//app/a': 'update', 'key//app/b': 'create' });
     await put('/app/a', 'third');
     await assert.rejects(carryOut(site, backup, plan), { code: 'core.planChanged' });
-    await restore(site, backup, only('key:/app/'));
+    await restore(site, backup, only('key//app/'));
     assert.deepEqual([await valueOf('/app/a'), await valueOf('/app/b')], ['first', 'first']);
   });
 
@@ -102,10 +102,10 @@ describe('An etcd with a password', () => {
     }));
 
   it('gets a key whose lease has ended only on request', async () => {
-    assert.deepEqual(actionsOf(await planRestore(site, backup, only('key:lock'))), {
+    assert.deepEqual(actionsOf(await planRestore(site, backup, only('key/lock'))), {
       'key/lock': 'cannot',
     });
-    await restore(site, backup, { ...only('key:lock'), accept: ['leaseEnded'] });
+    await restore(site, backup, { ...only('key/lock'), accept: ['leaseEnded'] });
     assert.equal(await valueOf('lock'), 'mine');
   });
 
@@ -149,9 +149,9 @@ describe('An etcd with a password', () => {
 
   it("uses etcdctl's login only for etcdctl's addresses", async () => {
     await site.configure({ user: undefined, password: undefined });
-    await site.run(['create', 'prod'], 0, etcd.env);
+    await site.run(['backup', 'prod'], 0, etcd.env);
     const elsewhere = { ...etcd.env, ETCDCTL_ENDPOINTS: 'unix:///nowhere' };
-    assert.match(await site.run(['create', 'prod'], 3, elsewhere), /etcd\.denied/);
+    assert.match(await site.run(['backup', 'prod'], 3, elsewhere), /etcd\.denied/);
     await site.cli.configure({});
     await site.run(['init', 'found', '--no-encrypt', '--system', 'etcd'], 0, etcd.env);
   });
@@ -161,7 +161,7 @@ describe('An etcd with a password', () => {
     await assert.rejects(etcd.etcdctl(['put', 'large'], 'x'.repeat(700_000)));
     assert.match((await site.status()).reason ?? '', /NOSPACE/);
     assert.match((await site.backUp()).manifest.notes?.join() ?? '', /NOSPACE/);
-    const { items } = await planRestore(site, backup, only('key:/app/b'));
+    const { items } = await planRestore(site, backup, only('key//app/b'));
     const alarm = items.find(({ code }) => code === 'etcd.alarm');
     assert.equal(alarm?.severity, 'blocker');
     for (const [, words = ''] of (alarm.detail ?? '').matchAll(/"etcdctl (.*?)"/g))

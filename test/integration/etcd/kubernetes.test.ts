@@ -198,7 +198,7 @@ describe("A snapshot of Kubernetes' etcd @repeatable", function () {
         out + err,
       );
     }
-    const restore = ['restore', backup.manifest.id, '--only', 'namespace:shop', '--yes'];
+    const restore = ['restore', backup.manifest.id, '--only', 'namespace/shop', '--yes'];
     assert.match(await site.run([...restore, '--to', 'k8s'], 3), /secrets\/login.* can't be read/);
     await site.run([...restore, '--to', 'k8s'], 0, keysIn());
     const json = await cluster.kubectl([
@@ -231,7 +231,7 @@ describe("A snapshot of Kubernetes' etcd @repeatable", function () {
     const { id } = backup.manifest;
     for (const args of [
       ['undo', id, 'now'],
-      ...['key:/registry/configmaps/shop/more', 'namespace:shop'].map((one) => [
+      ...['key//registry/configmaps/shop/more', 'namespace/shop'].map((one) => [
         'restore',
         id,
         '--only',

@@ -69,7 +69,7 @@ describe('An etcd with a separate WAL and the v2 API', () => {
     const output = await waitFor(
       'the import',
       async () => {
-        const { out, err } = await site.cli.run(['rehearse', 'bad.db'], etcd.env);
+        const { out, err } = await site.cli.run(['verify', 'bad.db', '--restore'], etcd.env);
         return err.includes('vault.notImported') ? undefined : out + err;
       },
       { timeoutMs: 60_000 },

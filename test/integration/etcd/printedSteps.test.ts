@@ -55,7 +55,7 @@ describe('The printed steps for a full etcd with alarms and a learner', () => {
   });
 
   it('are rehearsed up to a write', async () => {
-    const output = await site.run(['rehearse', backup.manifest.id], 0, etcd.env);
+    const output = await site.run(['verify', backup.manifest.id, '--restore'], 0, etcd.env);
     for (const alarm of ['NOSPACE', 'CORRUPT'])
       assert.ok(output.includes(`alarm ${alarm}`), output);
   });

@@ -43,7 +43,7 @@ describe('An incremental cluster on the command line @repeatable', () => {
   }
 
   async function doctor(env: Record<string, string> = {}) {
-    const { checks } = JSON.parse((await at.run(['doctor', '--json'], env)).out) as {
+    const { checks } = JSON.parse((await at.run(['status', '--deep', '--json'], env)).out) as {
       checks: Check[];
     };
     return checks.filter(({ what }) => what === 'incremental' || what === 'restore');
@@ -96,7 +96,7 @@ describe('An incremental cluster on the command line @repeatable', () => {
   it('offers a person one longer pause, and shows both sizes', async () => {
     await site.inVolume('data', 'truncate -s 210MB file');
     await configure({ timeouts: { pause: 1 } });
-    const create = ['create', 'prod', '--mode', 'consistent'];
+    const create = ['backup', 'prod', '--mode', 'consistent'];
     const script = await at.run(create);
     assert.match(script.err, /--answer pause=3[^]*not fully consistent/);
     assert.match(script.out, /21\d\S* MB, 1\S* MB added/);
@@ -115,9 +115,9 @@ describe('An incremental cluster on the command line @repeatable', () => {
 
   it('is re-encrypted with its passwords, also where a backup is only a copy', async () => {
     const [newest, oldest] = await list();
-    await at.json(['delete', oldest?.manifest.id ?? '', '--yes']);
+    await at.json(['manage', 'delete', oldest?.manifest.id ?? '', '--yes']);
     at.env['KEY'] = NEW;
-    const args = ['passphrase', 'prod', '--encrypt-again', '--yes', '--passphrase-env', 'OLD'];
+    const args = ['manage', 'passphrase', 'prod', '--encrypt-again', '--yes', '--passphrase-env', 'OLD'];
     const { code, out, err } = await at.run(args, { OLD });
     assert.equal(code, 0, err);
     assert.match(out, /1 backup and 2 copies/);
@@ -130,11 +130,11 @@ describe('An incremental cluster on the command line @repeatable', () => {
 
   it('warns at the first backup with a new passphrase, and starts a new repository on request', async () => {
     await configure({ copies: undefined });
-    await at.json(['create', 'prod']);
+    await at.json(['backup', 'prod']);
     Object.assign(at.env, { KEY: 'the third passphrase', [previousValuesVariable('KEY')]: NEW });
-    assert.match((await at.run(['create', 'prod'])).err, /Whoever had the previous passphrase/);
+    assert.match((await at.run(['backup', 'prod'])).err, /Whoever had the previous passphrase/);
     await runPrinted(at, [printedBlock('docs/incremental.md', 'Change the passphrase')]);
-    await at.json(['create', 'prod']);
+    await at.json(['backup', 'prod']);
     assert.equal((await readdir(repositories())).length, 3);
   });
 
@@ -142,7 +142,7 @@ describe('An incremental cluster on the command line @repeatable', () => {
     at.env['KEY'] = 'the fourth passphrase';
     const change = ['manage', 'passphrase', 'prod', '--change', '--passphrase-env', 'OLD'];
     await at.json(change, { OLD: 'the third passphrase' });
-    assert.doesNotMatch((await at.run(['create', 'prod'])).err, /Whoever had/);
+    assert.doesNotMatch((await at.run(['backup', 'prod'])).err, /Whoever had/);
     assert.equal((await readdir(repositories())).length, 4);
   });
 

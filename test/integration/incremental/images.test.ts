@@ -30,8 +30,8 @@ describe('A large image that no registry has', () => {
     await docker('rm', 'base');
     await docker('create', '--name=app', 'built:1', 'wc', '-c', '/big');
 
-    await at.json(['create', 'prod']);
-    const { manifest } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+    await at.json(['backup', 'prod']);
+    const { manifest } = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup;
     assert.equal(manifest.version, 4);
     // The times in the first headers of the tar change, and a chunk of restic has up to 8 MiB.
     assert.ok(manifest.bytes + (manifest.incremental?.added ?? Infinity) < 9e6);

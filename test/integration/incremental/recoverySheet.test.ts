@@ -46,7 +46,7 @@ describe('The recovery sheet and incremental backups @repeatable', () => {
     await at.configure({
       shop: { system: 'docker', host: machine.engine.host, encryption, ...fields },
     });
-    const { code, out, err } = await at.run(['sheet']);
+    const { code, out, err } = await at.run(['manage', 'sheet']);
     assert.equal(code, 0, err);
     return out;
   }
@@ -108,10 +108,10 @@ describe('The recovery sheet and incremental backups @repeatable', () => {
       cd ${volumes}/shop_data/_data; echo rows > db; ln db same; chown -R 70:71 .; chmod 750 .`);
     saved = await state();
     const OLD = 'the previous passphrase';
-    await at.json(['create', 'shop'], { CLUSTER_BACKUP_SECRET_KEY: OLD });
+    await at.json(['backup', 'shop'], { CLUSTER_BACKUP_SECRET_KEY: OLD });
     oldPasswords = await passwordsInBucket();
     await at.json(
-      ['passphrase', 'shop', '--encrypt-existing', '--yes', '--passphrase-env', 'OLD'],
+      ['manage', 'passphrase', 'shop', '--encrypt-again', '--yes', '--passphrase-env', 'OLD'],
       { OLD },
     );
   });
@@ -179,7 +179,7 @@ describe('The recovery sheet and incremental backups @repeatable', () => {
         `cd ${data}; echo ${Number(incremental)} > rows; chown -R 70:71 .; chmod 750 .`,
       );
       const before = await state(data);
-      await at.json(['create', 'shop']);
+      await at.json(['backup', 'shop']);
       await machine.engine.docker('volume', 'rm', 'db');
       await follow(printed, { programs: incremental ? [] : ['gzip'] });
       assert.equal(await state(data), before);

@@ -23,11 +23,11 @@ describe('An incremental cluster that is renamed in the configuration @repeatabl
     const entry = { system: 'docker', host, incremental: true, encryption, copies: [copies] };
     await site.inVolume('data', 'echo first > file');
     await at.configure({ prod: entry });
-    const { id } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest;
+    const { id } = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup.manifest;
     const repositories = await readdir(join(at.backupFolder, 'prod', 'restic'));
 
     await at.configure({ live: entry });
-    await at.json(['create', 'live']);
+    await at.json(['backup', 'live']);
     assert.deepEqual(await readdir(join(at.backupFolder, 'live', 'restic')), repositories);
     await at.json(['verify', id]);
 

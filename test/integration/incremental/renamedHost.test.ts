@@ -20,7 +20,7 @@ describe('A Docker host that gets another host name', () => {
   const ids: string[] = [];
 
   async function backUp() {
-    const { manifest } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+    const { manifest } = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup;
     ids.push(manifest.id);
     return manifest;
   }
@@ -78,7 +78,7 @@ describe('A Docker host that gets another host name', () => {
     await rename('shop2');
     await site.inVolume('data', 'rm file same');
     await site.inVolume('other', 'echo newer > file');
-    const { code, err } = await at.run(['create', 'prod']);
+    const { code, err } = await at.run(['backup', 'prod']);
     assert.equal(code, 4, err);
     const [, command = ''] = /"cluster-backup (restore [^"]*)"/.exec(err) ?? [];
     await at.json([...command.split(' '), '--yes']);

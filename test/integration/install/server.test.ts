@@ -91,7 +91,7 @@ describe('The program on a server, with the documented commands', function () {
       'media',
       'package.json',
     ]);
-    assert.match(await sh('cluster-backup create prod'), /^Backed up "prod"/m);
+    assert.match(await sh('cluster-backup backup prod'), /^Backed up "prod"/m);
   });
 
   it('is started by cron, with cron’s own environment', async () => {
@@ -137,7 +137,7 @@ describe('The program on a server, with the documented commands', function () {
     assert.equal(await sh('cluster-backup list production --quiet'), was);
     const [id = ''] = was.split('\n');
     assert.match(await sh(`cluster-backup restore ${id} --to production --dry-run`), /production/);
-    await sh(`cluster-backup label ${id} kept`);
+    await sh(`cluster-backup manage label ${id} kept`);
     assert.match(await sh('cluster-backup list production'), /kept/);
   });
 
@@ -163,12 +163,12 @@ describe('The program on a server, with the documented commands', function () {
     for (const { uid, home } of users) await sh(`mkdir ${home}; chown ${uid}:${uid} ${home}`);
     const [first, second] = users;
     assert.ok(first && second);
-    const made = (await as(first, 'create prod --quiet')).trim();
+    const made = (await as(first, 'backup prod --quiet')).trim();
     assert.equal((await as(second, 'list prod --quiet')).trim(), made);
     await as(second, `verify ${made}`);
-    await as(second, `label ${made} seen`);
-    await as(second, 'create prod');
-    await as(first, `delete ${made} --yes`);
+    await as(second, `manage label ${made} seen`);
+    await as(second, 'backup prod');
+    await as(first, `manage delete ${made} --yes`);
     const modes = await sh(`find /srv/shared/prod -printf '%m %G\\n' | sort -u`);
     assert.deepEqual(modes.trim().split('\n'), [`2770 ${group}`, `660 ${group}`]);
   });

@@ -147,7 +147,7 @@ describe('Gaps and the identity of a Kubernetes cluster @repeatable', function (
     assert.match(stopped.out + stopped.err, /leads to another cluster/);
     assert.equal((await list()).length, 3);
 
-    const confirmed = await site.cli.run(['create', 'prod', '--new-cluster']);
+    const confirmed = await site.cli.run(['backup', 'prod', '--new-cluster']);
     assert.equal(confirmed.code, 4, confirmed.err);
     assert.match(confirmed.err, /was pinned/);
     const { code, out, err } = await site.cli.run(['agent', '--once']);
@@ -163,6 +163,6 @@ describe('Gaps and the identity of a Kubernetes cluster @repeatable', function (
     assert.ok(
       (await readdir(copies, { recursive: true })).some((file) => file.endsWith(newest.file)),
     );
-    assert.match((await site.cli.run(['doctor'])).out, /gaps\/data/);
+    assert.match((await site.cli.run(['status', '--deep'])).out, /gaps\/data/);
   });
 });

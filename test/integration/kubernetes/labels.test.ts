@@ -43,7 +43,7 @@ describe('A Kubernetes backup that selects by label', () => {
       [true, true, false],
     );
     assert.equal(header.version, 1);
-    assert.doesNotMatch(await output('contents', 'prod'), /labels-other/);
+    assert.doesNotMatch(await output('ls', 'prod', '--live'), /labels-other/);
     await label('ns', 'labels-b', 'team-');
     await label('ns', 'labels-other', 'team=web');
     assert.doesNotMatch(await output('diff', 'prod'), /labels-(b|other)/);
@@ -54,7 +54,7 @@ describe('A Kubernetes backup that selects by label', () => {
       await output('status', 'prod'),
       /At risk[^]*labels have changed: namespace\/labels-b/,
     );
-    await output('acknowledge', 'prod', 'namespace/labels-b', '--yes');
+    await output('repair', 'prod', '--acknowledge', 'namespace/labels-b', '--yes');
     assert.match(await output('status', 'prod'), /^Restorable/m);
   });
 

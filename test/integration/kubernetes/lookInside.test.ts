@@ -83,7 +83,7 @@ describe('Looking inside Kubernetes backups @repeatable', () => {
   });
 
   it('backs up a part of a namespace, and takes nothing else for deleted', async () => {
-    const made = await run('--json', 'create', 'prod', '--only', 'namespace:inside/secrets');
+    const made = await run('--json', 'backup', 'prod', '--only', 'namespace/inside/secrets');
     const { id, counts } = (JSON.parse(made) as { backup: SiteBackup }).backup.manifest;
     assert.deepEqual(counts, { Secret: 1 });
     assert.deepEqual(pathsIn(await run('diff', first.manifest.id, id)), []);

@@ -34,7 +34,7 @@ describe('A new backup folder in the replacement of a lost Kubernetes cluster @r
     await lost.withDependencies(({ backupFolder }) =>
       backupFolder.update(lostId, (manifest) => ({ ...manifest, source: { uid: 'lost' } })),
     );
-    assert.equal((await run(`copy prod --to ${location}`, lost.cli)).code, 0);
+    assert.equal((await run(`manage copy prod --to ${location}`, lost.cli)).code, 0);
   });
   afterEach(() => Promise.all([lost.remove(), site.remove()]));
 
@@ -42,19 +42,19 @@ describe('A new backup folder in the replacement of a lost Kubernetes cluster @r
     const empty = (await site.backUp()).manifest;
     const before = await filesAtLocation();
     await site.configure({ copies: [location] });
-    assert.match((await run('copy prod')).text, /is of another cluster/);
+    assert.match((await run('manage copy prod')).text, /is of another cluster/);
     assert.deepEqual(await filesAtLocation(), before);
-    assert.match((await run('doctor')).text, /verdict: At risk.*is of another cluster/);
+    assert.match((await run('status --deep')).text, /verdict: At risk.*is of another cluster/);
     const refused = await run('restore prod --yes');
     assert.equal(refused.code, 2);
     assert.ok(refused.text.includes(`restore ${lostId}`), refused.text);
     assert.equal((await run(`restore ${lostId} --yes`)).code, 0);
-    await run('refill prod --all');
-    assert.match((await run('copy prod')).text, /is of another cluster/);
+    await run('repair --refill prod --all');
+    assert.match((await run('manage copy prod')).text, /is of another cluster/);
 
-    assert.equal((await run('create prod --new-cluster')).code, 0);
+    assert.equal((await run('backup prod --new-cluster')).code, 0);
     assert.ok((await filesAtLocation()).some((file) => file.endsWith(empty.file)));
-    assert.doesNotMatch((await run('doctor')).text, /another cluster/);
+    assert.doesNotMatch((await run('status --deep')).text, /another cluster/);
   });
 
   it('refuses a backup before it reads anything, and advises the restore', async () => {
@@ -63,7 +63,7 @@ describe('A new backup folder in the replacement of a lost Kubernetes cluster @r
     const making = site.backUp({}, { progress: ({ phase }) => void phases.push(phase) });
     await assert.rejects(making, { code: 'core.otherCluster' });
     assert.ok(!phases.includes('Reading objects'));
-    const { text } = await run('doctor');
+    const { text } = await run('status --deep');
     assert.match(text, /verdict: At risk.*\n.*restore it first.*--new-cluster/);
     assert.doesNotMatch(text, /refill|backup prod"/);
     assert.ok((await run('restore prod --yes')).text.includes(`Using backup ${lostId}`));
@@ -72,15 +72,15 @@ describe('A new backup folder in the replacement of a lost Kubernetes cluster @r
   it('records what runs the schedules, also if the first backup is refused', async () => {
     await site.configure({ copies: [location] });
     assert.match((await run('agent --once')).text, /is of another cluster/);
-    assert.match((await run('doctor')).text, /The schedules are run by/);
+    assert.match((await run('status --deep')).text, /The schedules are run by/);
   });
 
   it('refuses a passphrase that does not open the newest copy', async () => {
     await site.configure({ copies: [location] });
     const mistyped = new CliWorkspace(site.folder, { PASS: 'quite another long passphrase' });
-    const { text } = await run('create prod --new-cluster', mistyped);
+    const { text } = await run('backup prod --new-cluster', mistyped);
     assert.match(text, /config\.otherPassphrase/);
-    assert.equal((await run('create prod --new-cluster --new-passphrase', mistyped)).code, 0);
+    assert.equal((await run('backup prod --new-cluster --new-passphrase', mistyped)).code, 0);
   });
 
   it("prints the binding that the agent's account needs for a restore", async () => {

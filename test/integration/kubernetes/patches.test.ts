@@ -112,7 +112,7 @@ describe('Restoring Kubernetes with patches @repeatable', function () {
       await writeFile(file, PATCHES);
       const rename = { 'namespace/patch-shop': 'patch-copy' };
       const plan = await planRestore(site, backup, {
-        ...only('namespace:patch-shop'),
+        ...only('namespace/patch-shop'),
         rename,
         patch: { file },
       });
@@ -200,7 +200,7 @@ images: [{name: "${IMAGE}", newName: "${RESTIC_IMAGE.replace(/[:@].*/, '')}", ne
     assert.match(records, /fingerprint/);
     assert.ok(!records.includes(PASSWORD) && !records.includes('patches.yaml'));
 
-    const finish = (...args: string[]) => cli('resume', 'prod', '--finish', ...args);
+    const finish = (...args: string[]) => cli('repair', 'prod', '--finish', ...args);
     assert.match(await finish(), /begun with patches.*exit [1-9]/);
     await writeFile(file, patches.replace('2', '3'));
     assert.match(await finish('--patch', file), /are not those.*exit [1-9]/);

@@ -69,7 +69,7 @@ describe('The tree of a Kubernetes cluster @repeatable', function () {
     const widgets = Array.from({ length: 20 }, (_, at) => objectOf(`a.io/v1/Kind${at}`, 'tree/a'));
     const file = join(site.folder, 'other.k8s.tar.gz');
     await writeFile(file, await kubernetesArchive([...widgets, ...shopObjects('tree')]));
-    const { out } = await site.cli.run(['inspect', file]);
+    const { out } = await site.cli.run(['show', file, '--contents']);
     assert.match(out, /store +tree +3/);
     assert.match(
       (await site.cli.run(['verify', file])).out,

@@ -61,7 +61,7 @@ describe('Nomad: backups', function () {
 
   it('says what an unencrypted backup gives away', async () => {
     const site = await siteOf(nomad);
-    const { out, err } = await site.cli.run(['create', 'prod']);
+    const { out, err } = await site.cli.run(['backup', 'prod']);
     assert.match(
       out + err,
       nomad.version === nomadVersions.oldest ? /every\s+ACL/ : /every\s+variable/,

@@ -52,7 +52,7 @@ describe('The contents of a Nomad backup', function () {
   });
 
   it('is shown and searched without its secrets', async () => {
-    assert.match(await output('inspect', id), /Nomad snapshot[^]*JobSubmission/);
+    assert.match(await output('show', id, '--contents'), /Nomad snapshot[^]*JobSubmission/);
     assert.match(await output('ls', id, 'variable/bakery/oven/'), /door/);
     assert.match(await output('cat', id, 'job/bakery/oven'), /--say=\*{8}!/);
     assert.match(await output('find', id, 'oven:7'), /source\/bakery\/oven/);

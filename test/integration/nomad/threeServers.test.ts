@@ -35,7 +35,7 @@ for (const version of ['oldest', 'newest'] as const) {
     it("connects with only the variables of Nomad's tool", async () => {
       const { cli } = await siteOf(nomad);
       await cli.configure({ prod: { system: 'nomad', encryption: 'none' } });
-      const { code, err } = await cli.run(['create', 'prod'], nomad.env());
+      const { code, err } = await cli.run(['backup', 'prod'], nomad.env());
       // The oldest version's snapshot lacks the key of the variable.
       assert.equal(code, version === 'oldest' ? 4 : 0, err);
     });

@@ -197,7 +197,7 @@ describe('Nomad: restoring a whole snapshot', function () {
 
   it('rehearses, but not without the keys or with a program that is too old', async () => {
     const rehearse = ({ cli }: NomadSite, { manifest }: SiteBackup, { program }: RunningNomad) =>
-      cli.run(['rehearse', manifest.id, '--json'], pathWith(program));
+      cli.run(['verify', manifest.id, '--restore', '--json'], pathWith(program));
     const [good, keyless, tooOld] = await Promise.all([
       rehearse(site, backup, nomad),
       rehearse(oldSite, oldBackup, old),
@@ -221,7 +221,7 @@ describe('Nomad: restoring a whole snapshot', function () {
     const at = await siteOf(nomad);
     await at.backUp();
     await at.configure({ address: old.address });
-    const { out, err } = await at.cli.run(['create', 'prod', '--json'], { TOKEN: old.token });
+    const { out, err } = await at.cli.run(['backup', 'prod', '--json'], { TOKEN: old.token });
     assert.match(out + err, /core\.otherCluster/);
   });
 
@@ -229,7 +229,7 @@ describe('Nomad: restoring a whole snapshot', function () {
   it('names missing keys at backup, in the plan and in the check, whose advice works', async () => {
     assert.equal(backup.manifest.gaps, undefined);
     assert.match(String(oldBackup.manifest.gaps?.[0]?.text), /lacks the keys for 1 variable/);
-    assert.match((await oldSite.cli.run(['clusters'])).out, /at risk/i);
+    assert.match((await oldSite.cli.run(['status'])).out, /at risk/i);
     const accept = ['nomad.otherRegion', 'nomad.missingKeys'];
     const blocked = await site.plan(oldBackup);
     for (const code of accept) assert.equal(lineOf(blocked, code).severity, 'blocker');

@@ -66,7 +66,7 @@ for (const sample of SAMPLES) {
     }
 
     it('has its activity log', async () => {
-      const { activities } = activitiesSchema.parse(await cli.json(['activities', '--limit=100']));
+      const { activities } = activitiesSchema.parse(await cli.json(['manage', 'activities', '--limit=100']));
       assert.equal(activities.length, sample.activities);
     });
 

@@ -59,8 +59,9 @@ describe('The clusters of npm start @repeatable', function () {
       'dcos',
       'upsun',
     ]);
-    const table = await runCli(sandbox, 'clusters');
     for (const name of Object.keys(clusters)) {
+      // The swarm has no backup yet, so its status fails.
+      const table = await runCli(sandbox, 'status', name).catch(String);
       assert.match(table, new RegExp(`^${name} .*\\bhealthy`, 'm'));
     }
   });
@@ -145,21 +146,15 @@ describe('The clusters of npm start @repeatable', function () {
   });
 
   it('are restorable, except for the swarm until it is backed up', async () => {
-    const verdicts = async () => {
-      const table = await runCli(sandbox, 'clusters');
-      return sandbox.clusters.flatMap(({ name }) =>
-        new RegExp(`^${name} .*\\bRestorable`, 'im').test(table) ? [] : name,
-      );
-    };
-    assert.deepEqual(await verdicts(), ['swarm']);
-    await runCli(sandbox, 'create', 'swarm');
-    assert.deepEqual(await verdicts(), [], await runCli(sandbox, 'clusters'));
+    await assert.rejects(runCli(sandbox, 'status', 'swarm'), /ended with 4/);
+    await runCli(sandbox, 'backup', 'swarm');
+    assert.match(await runCli(sandbox, 'status'), /^swarm +Restorable/m);
   });
 
   it('copy a backup that is missing at the location', async () => {
     const copies = join(sandbox.folder, 'copies', 'consul');
     await rm(copies, { recursive: true });
-    await runCli(sandbox, 'copy', 'consul');
+    await runCli(sandbox, 'manage', 'copy', 'consul');
     assert.ok((await readdir(copies)).includes(await newestFile('consul')));
   });
 
@@ -170,11 +165,11 @@ describe('The clusters of npm start @repeatable', function () {
   });
 
   it('reach the controller of the UCP mock, as a restore requires', async () => {
-    assert.match(await runCli(sandbox, 'recover', 'ucp-mock'), /MKE 3\.8\.1 is healthy/);
+    assert.match(await runCli(sandbox, 'repair', 'ucp-mock'), /^Nothing to repair/);
   });
 
   it('include the API of the UCP mock, which stores backups on the manager', async () => {
-    await runCli(sandbox, 'create', 'ucp-mock', '--mode', 'api', '--label', 'over-the-api');
-    assert.match(await runCli(sandbox, 'hosted', 'list', 'ucp-mock'), /over-the-api.*\bready/);
+    await runCli(sandbox, 'backup', 'ucp-mock', '--mode', 'api', '--label', 'over-the-api');
+    assert.match(await runCli(sandbox, 'list', 'ucp-mock', '--platform'), /over-the-api.*\bready/);
   });
 });

@@ -35,7 +35,7 @@ describe('The mocks that the sandbox offers', function () {
   });
 
   const listed = async (name: string): Promise<Listed> =>
-    (await at.json(['hosted', 'list', name])) as Listed;
+    (await at.json(['list', name, '--platform'])) as Listed;
 
   it('are named as what they are, and no secret of theirs is in the configuration', () => {
     for (const { name, entry, env } of clusters) {
@@ -65,24 +65,24 @@ describe('The mocks that the sandbox offers', function () {
     ]);
     assert.ok(hosted.some(({ restore }) => restore === true));
     assert.ok(hosted.some(({ restore }) => typeof restore === 'string'));
-    const retention = await at.run(['retention', 'show', 'upsun-mock']);
+    const retention = await at.run(['manage', 'retention', 'show', 'upsun-mock']);
     assert.equal(retention.code, 0, retention.err);
     assert.match(retention.out, /production/i);
   });
 
   it('make a backup, and let the oldest go of which the plan told', async () => {
     const before = (await listed('upsun-mock')).hosted.filter(({ group }) => group === 'main');
-    const plan = await at.run(['create', 'upsun-mock', '--on', 'main', '--dry-run']);
+    const plan = await at.run(['backup', 'upsun-mock', '--on', 'main', '--dry-run']);
     assert.equal(plan.code, 0, plan.err);
     // This backup would delete another one, and nobody can confirm that.
-    const unasked = await at.run(['create', 'upsun-mock', '--on', 'main']);
+    const unasked = await at.run(['backup', 'upsun-mock', '--on', 'main']);
     assert.notEqual(unasked.code, 0);
     assert.match(unasked.err, /cli\.confirmationNeeded/);
     assert.deepEqual(
       (await listed('upsun-mock')).hosted.filter(({ group }) => group === 'main'),
       before,
     );
-    const made = await at.run(['create', 'upsun-mock', '--on', 'main', '--yes']);
+    const made = await at.run(['backup', 'upsun-mock', '--on', 'main', '--yes']);
     assert.equal(made.code, 0, made.err);
     const after = (await listed('upsun-mock')).hosted.filter(({ group }) => group === 'main');
     assert.equal(after.length, before.length);

@@ -34,7 +34,7 @@ describe('A server whose setup or cron has stopped', () => {
   });
 
   it('is at risk at once without its line of the crontab, which the setup adds again', async () => {
-    await run('agent setup');
+    await run('agent start');
     await server.run('crontab -r');
     assert.match(await run('status', 4), /Nothing runs the schedules/);
     assert.match(await run('init prod', 0, [ACCEPT]), /now runs the schedules/);
@@ -46,7 +46,7 @@ describe('A server whose setup or cron has stopped', () => {
   });
 
   it('shows a stopped cron in the deep status', async () => {
-    await run('agent setup');
+    await run('agent start');
     await server.runAsRoot('kill $(cat /run/cron-stand-in.pid)');
     const { out } = await onLaptop(laptop, 'status --deep --server web1');
     assert.match(out, /schedules: Nothing runs[^]*Start cron/);

@@ -133,7 +133,7 @@ line'`,
       const verified = await place.run(['verify', `./${name}`, ...options], env);
       assert.equal(verified.code, 0, verified.err);
       assert.match(verified.out, /^OK {2}/);
-      const { code, out, err } = await place.run(['inspect', `./${name}`, ...options], env);
+      const { code, out, err } = await place.run(['show', `./${name}`, '--contents', ...options], env);
       assert.equal(code, 0, err);
       assert.match(
         out,
@@ -141,7 +141,7 @@ line'`,
       );
       assert.match(out, /data; on node1.* +2 +3\.\d+ kB/);
     }
-    const whole = await place.run(['inspect', './x.swarm.tar', '--format', 'json']);
+    const whole = await place.run(['show', './x.swarm.tar', '--contents', '--format', 'json']);
     const document = JSON.parse(whole.out) as {
       manifest: { cluster: string };
       contents: { folder: string; files: number; whole: boolean }[];
@@ -156,13 +156,13 @@ line'`,
     );
     const inVolume = plain.indexOf('volumes/node1/data/tar.') + 550;
     await writeFile(join(place.folder, 'cut.swarm.tar'), plain.subarray(0, inVolume));
-    const cut = await place.run(['inspect', './cut.swarm.tar']);
+    const cut = await place.run(['show', './cut.swarm.tar', '--contents']);
     assert.equal(cut.code, 3);
     assert.match(cut.err, /snapshot\.truncated/);
     assert.match(cut.out, /^Damaged$/m);
     assert.match(cut.out, /shop_web/);
     assert.equal((await place.run(['verify', './cut.swarm.tar'])).code, 3);
-    assert.equal((await place.run(['inspect', './x.swarm.tar', '--kvdetails'])).code, 2);
+    assert.equal((await place.run(['show', './x.swarm.tar', '--contents', '--kvdetails'])).code, 2);
   });
 
   for (const version of [1, 2]) {

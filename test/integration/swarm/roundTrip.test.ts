@@ -47,7 +47,7 @@ describe('Docker Swarm: a round trip @repeatable', function () {
     const spec = await specOf(engine, 'web');
     const configId = async () => (await engine.docker('config', 'ls', '--quiet')).trim();
     const oldConfigId = await configId();
-    const made = await at.run(['create', 'prod', '--json']);
+    const made = await at.run(['backup', 'prod', '--json']);
     assert.equal(made.code, 0, made.err);
     const { id } = outputSchemas.create.parse(JSON.parse(made.out)).backup.manifest;
 

@@ -55,7 +55,7 @@ describe('Docker Swarm: undo', function () {
 
   async function backUp(state?: SimpleState, ...options: string[]): Promise<string> {
     if (state !== undefined) await swarm.write(state);
-    const created = await at.json(['create', 'prod', '--no-part', 'volumes', ...options]);
+    const created = await at.json(['backup', 'prod', '--no-part', 'volumes', ...options]);
     return outputSchemas.create.parse(created).backup.manifest.id;
   }
 
@@ -159,7 +159,7 @@ describe('Docker Swarm: undo', function () {
     assert.equal((await undoAgain(done.revert?.command)).code, 0);
     assert.deepEqual(await swarm.read(), now);
 
-    await undo(from, to, '--only', 'service/both', '--overwrite-all', '--no-safety-backup');
+    await undo(from, to, '--only', 'service/both', '--conflict', 'replace', '--no-safety-backup');
     assert.deepEqual(await swarm.read(), {
       ...now,
       services: { ...now.services, both: { value: '1' } },
@@ -313,7 +313,7 @@ describe('Docker Swarm: undo', function () {
       service('web', '--network=front'),
       service('placed', `--constraint=node.id==${node}`),
     ]);
-    const only = ['db', 'web', 'placed'].flatMap((name) => ['--only', `service:${name}`]);
+    const only = ['db', 'web', 'placed'].flatMap((name) => ['--only', `service/${name}`]);
     const from = await backUp(undefined, ...only);
     await engine.docker('service', 'rm', 'db', 'web');
     // A network is in use until the manager has shut down its tasks.

@@ -206,7 +206,7 @@ describe('UCP and MKE backup files', function () {
     assert.equal(opened.product.title, 'Docker UCP 3.2.5');
     assert.deepEqual(opened.manifest?.source, { node: 'manager1' });
     assert.equal(opened.manifest.label, 'nightly');
-    const { out } = await new CliWorkspace(place.folder).run(['inspect', path]);
+    const { out } = await new CliWorkspace(place.folder).run(['show', path, '--contents']);
     assert.match(out, /Product +Docker UCP 3\.2\.5\n/);
     assert.match(out, /Made on manager +manager1\n/);
     assert.match(out, /Label +nightly\n/);
@@ -240,7 +240,7 @@ describe('UCP and MKE backup files', function () {
     it('are printed as text and as JSON, encrypted or not', async () => {
       for (const name of stored.keys()) {
         const { code, out, err } = await at.run(
-          ['inspect', `./${name}`].concat('--passphrase-env', 'PW'),
+          ['show', `./${name}`, '--contents'].concat('--passphrase-env', 'PW'),
         );
         assert.equal(code, 0, `${name}: ${err}`);
         for (const shown of [
@@ -256,7 +256,7 @@ describe('UCP and MKE backup files', function () {
         assert.ok(!out.includes('PRIVATE KEY'));
       }
       for (const flags of [['--json'], ['--format', 'json']]) {
-        const { code, out } = await at.run(['inspect', './plain.tar', ...flags]);
+        const { code, out } = await at.run(['show', './plain.tar', '--contents', ...flags]);
         assert.equal(code, 0);
         const document = JSON.parse(out) as {
           product: { id: string };
@@ -290,7 +290,7 @@ describe('UCP and MKE backup files', function () {
         ['no passphrase', ['./by-gpg.tar'], 3, 'core.needsPassphrase', /^$/],
       ];
       for (const [what, args, exit, code, shown] of cases) {
-        const result = await at.run(['inspect', ...args], { WRONG: 'not this one' });
+        const result = await at.run(['show', ...args, '--contents'], { WRONG: 'not this one' });
         assert.ok(result.err.includes(`[${code}]`), `${what}: ${result.err}`);
         assert.equal(result.code, exit, `${what}: ${result.err}`);
         assert.match(result.out, shown, what);

@@ -74,7 +74,7 @@ describe('The command line with UCP @repeatable', function () {
       });
 
       it(`backs up, verifies, inspects, exports and plans a restore (encrypted: ${cluster})`, async () => {
-        const told = await json(['create', cluster, '--dry-run']);
+        const told = await json(['backup', cluster, '--dry-run']);
         assert.equal(told.plan.on, 'manager1');
         assert.deepEqual(
           told.plan.candidates?.map(({ name }) => name),
@@ -84,17 +84,17 @@ describe('The command line with UCP @repeatable', function () {
         assert.ok(codes(told).includes(expected), codes(told).join());
         assert.equal(codes(told).includes('ucp.passphraseShown'), cluster === 'theirs');
 
-        const { backup } = await json(['create', cluster]);
+        const { backup } = await json(['backup', cluster]);
         const { id, encryption, system, file } = backup.manifest;
         assert.deepEqual([system.version, encryption.kind], [version, 'passphrase']);
         const verified = await json(['verify', id]);
         assert.equal(verified.verification.result, 'ok');
         assert.equal(verified.report.facts.rule, rule);
-        const shown = await json(['inspect', id]);
+        const shown = await json(['show', id, '--contents']);
         assert.deepEqual([shown.rule.id, shown.rule.holds], [rule, true]);
         assert.equal(shown.manifest.source['node'], 'manager1');
         assert.ok(shown.certificates.length > 3);
-        const { out } = await call(['inspect', id]);
+        const { out } = await call(['show', id, '--contents']);
         assert.match(out, new RegExp(`Product +(Docker UCP|Mirantis MKE) ${version}\n`));
 
         const exported = join(folder.path, `${cluster}-${version}`);
@@ -144,7 +144,7 @@ describe('The command line with UCP @repeatable', function () {
     it('reports why the product failed, without the passphrase', async () => {
       await setFault(engine, 'exit1HalfWay');
       try {
-        const { err } = await call(['create', 'theirs'], 1);
+        const { err } = await call(['backup', 'theirs'], 1);
         assert.match(err, /exit code 1.*unable to back up etcd.*\[ucp\.failed\]/);
       } finally {
         await setFault(engine, undefined);
@@ -159,7 +159,7 @@ describe('The command line with UCP @repeatable', function () {
         const script = 'grep -rlF -e "$1" "$2" || [ $? -eq 1 ]';
         assert.equal(await run('sh', ['-c', script, 'sh', form, folder.path]), '');
       }
-      const { activities } = (await at.json(['activities'])) as { activities: { kind: string }[] };
+      const { activities } = (await at.json(['manage', 'activities'])) as { activities: { kind: string }[] };
       assert.ok(activities.some(({ kind }) => kind === 'backup'));
     });
   });

@@ -44,7 +44,7 @@ describe('Upsun (mock): a backup on the platform of half-restored data', () => {
     assert.match(await shop.run(`show ${mixed}`), /Half restored.*dump\/db\/main/);
     assert.match(await shop.run('restore shop --dry-run'), new RegExp(`Using backup ${good}`));
     assert.match(await shop.run(`restore ${mixed} --dry-run`), /mix of two states/);
-    assert.match(await shop.run(`delete ${good} --dry-run`), /last backup of main/);
+    assert.match(await shop.run(`manage delete ${good} --dry-run`), /last backup of main/);
     await shop.run('backup shop --yes');
     assert.deepEqual(await marked(), [mixed]);
     await shop.run('status shop');

@@ -50,13 +50,13 @@ describe('Upsun: a rehearsal', function () {
       const project = site.mockServer.project().project.id;
       const token = { env: 'UPSUN_CLI_TOKEN' };
       await at.configure({ shop: { system: 'upsun', token, project, apiAddress, authAddress } });
-      const asked = await at.run(['rehearse', 'shop']);
+      const asked = await at.run(['verify', 'shop', '--restore']);
       assert.match(asked.err, /\[cli\.confirmationNeeded\]/);
-      const { code, out, err } = await at.run(['rehearse', 'shop', '--yes']);
+      const { code, out, err } = await at.run(['verify', 'shop', '--restore', '--yes']);
       assert.equal(code, 0, err);
       assert.match(out, /may cost money[^]*^OK .*: restored into rehearsal-\S+ in [\d.]+ s\.$/m);
       assert.deepEqual(environments(), before);
-      const { activities } = JSON.parse((await at.run(['activities', '--json'])).out) as {
+      const { activities } = JSON.parse((await at.run(['manage', 'activities', '--json'])).out) as {
         activities: { kind: string }[];
       };
       assert.deepEqual(
@@ -66,7 +66,7 @@ describe('Upsun: a rehearsal', function () {
 
       const fault = { kind: 'fails', reason: 'shell', log: 'E: the deploy hook failed' } as const;
       site.mockServer.faults.activities(fault, { type: 'environment.restore' });
-      const failed = await at.run(['rehearse', 'shop', '--yes']);
+      const failed = await at.run(['verify', 'shop', '--restore', '--yes']);
       assert.equal(failed.code, 1, failed.err);
       assert.match(failed.out, /^FAILED /m);
       assert.match(failed.err, /the deploy hook failed/);

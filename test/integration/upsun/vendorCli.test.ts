@@ -87,7 +87,7 @@ describe('Upsun’s own command line, with the mock', () => {
       cli = new CliWorkspace((await temporaryFolder('export')).path, exportVariables(platform));
       await cli.configure({ shop: { ...exportingCluster(platform), encryption: 'none' } });
       await fillUpsunShop(platform.main, DATABASES);
-      await ours('create', 'shop', '--mode', 'export');
+      await ours('backup', 'shop', '--mode', 'export');
     });
 
     for (const name of DATABASES) {

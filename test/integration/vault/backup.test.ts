@@ -48,7 +48,7 @@ describe('Vault: backups', function () {
     const { manifest, path } = await site.backUp();
     assert.equal(manifest.system.version, vault.version);
     assert.equal(manifest.source?.['clusterId'], (await vault.sealStatus()).cluster_id);
-    const { code, out, err } = await site.cli.run(['inspect', path]);
+    const { code, out, err } = await site.cli.run(['show', path, '--contents']);
     assert.equal(code, 0, err);
     assert.match(out, /Unseal keys +1 of 1[^]*Readable paths/);
   });
@@ -142,8 +142,8 @@ describe('Vault: backups', function () {
     const own = await startVault();
     try {
       const { cli } = await siteOf(own, { policy: { manualCount: 5 } });
-      const verdict = async (...args: string[]) => (await cli.run(['clusters', ...args])).out;
-      await cli.run(['create', 'prod']);
+      const verdict = async (...args: string[]) => (await cli.run(['status', ...args])).out;
+      await cli.run(['backup', 'prod']);
       assert.match(await verdict(), /Restorable/);
       const numbers = { secret_shares: 3, secret_threshold: 2 };
       const rekey = async (current: readonly string[]) => {
@@ -156,8 +156,8 @@ describe('Vault: backups', function () {
       const keys = await rekey(own.keys);
       const { err } = await cli.run(['agent', '--once']);
       assert.match(err, /At risk.*earlier keys \(1 of 1 unseal keys\).*\(2 of 3 unseal keys\)/);
-      assert.match(await verdict('--no-status'), /At risk · keys changed/);
-      await cli.run(['create', 'prod']);
+      assert.match(await verdict('--offline'), /At risk[^]*earlier\s+keys/);
+      await cli.run(['backup', 'prod']);
       assert.match((await cli.run(['status'])).out, /Restorable/);
       await rekey(keys);
       assert.match((await cli.run(['status'])).out, /At risk[^]*keys were replaced/);
@@ -184,7 +184,7 @@ describe('Vault: backups', function () {
       body = cut;
       await assert.rejects(site.backUp(), { code: /^snapshot\.(truncated|missingMember)$/ });
     }
-    assert.notEqual((await site.cli.run(['create', 'prod'])).code, 0);
+    assert.notEqual((await site.cli.run(['backup', 'prod'])).code, 0);
     assert.deepEqual(await readdir(dirname(path)), before);
   });
 

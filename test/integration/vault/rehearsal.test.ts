@@ -43,8 +43,9 @@ describe('a rehearsal of Vault', function () {
   }).on('connection', () => connections++);
   const auditFile = () => join(site.folder, 'audit.log');
   const withKeys = ({ manifest }: typeof unsealable) => [
-    'rehearse',
+    'verify',
     manifest.id,
+    '--restore',
     '--keys-env',
     'KEYS',
   ];
@@ -118,7 +119,7 @@ describe('a rehearsal of Vault', function () {
   });
 
   it('says what it has not proved without keys', async () => {
-    const { code, out, err } = await site.cli.run(['rehearse', good.manifest.id], env);
+    const { code, out, err } = await site.cli.run(['verify', good.manifest.id, '--restore'], env);
     assert.equal(code, 4, err);
     assert.match(out, /^PARTIAL /);
     const shown = await site.cli.run(['show', good.manifest.id]);
@@ -134,9 +135,9 @@ describe('a rehearsal of Vault', function () {
 
     await vault.startServer(0);
     try {
-      const sealed = await site.cli.run(['clusters']);
+      const sealed = await site.cli.run(['status']);
       assert.match(sealed.out, / sealed /);
-      assert.match(sealed.err, /repair prod --step unseal/);
+      assert.match(sealed.out, /repair prod --step unseal/);
       await vault.unseal();
       const force = [
         'restore',
@@ -182,8 +183,8 @@ describe('a rehearsal of Vault', function () {
   it('says how to rehearse a file from elsewhere, and names the clusters after a typo', async () => {
     const path = join(site.folder, 'own.snap');
     await writeFile(path, await readFile(good.path));
-    assert.match((await site.cli.run(['rehearse', path], env)).err, /first copy it into/);
-    assert.match((await site.cli.run(['rehearse', 'prdo'])).err, /Configured clusters: prod\./);
+    assert.match((await site.cli.run(['verify', path, '--restore'], env)).err, /first copy it into/);
+    assert.match((await site.cli.run(['verify', 'prdo', '--restore'])).err, /Configured clusters: prod\./);
   });
 
   if (testsAllCrashes()) {

@@ -65,7 +65,7 @@ describe('Vault: standbys and printed commands', function () {
     single.token = three.token;
     await untilMarked(single, 'three');
     await site.configure({ token: undefined });
-    const { err } = await site.cli.run(['create', 'prod'], {
+    const { err } = await site.cli.run(['backup', 'prod'], {
       VAULT_ADDR: address,
       VAULT_TOKEN: three.token,
     });
@@ -139,7 +139,7 @@ describe('Vault: standbys and printed commands', function () {
     });
     assert.equal(code, 0, err);
     assert.doesNotMatch(err, /These variables are not stored/);
-    const later = await cli.run(['create', 'found'], { VAULT_ADDR: three.address, VAULT_TOKEN });
+    const later = await cli.run(['backup', 'found'], { VAULT_ADDR: three.address, VAULT_TOKEN });
     assert.equal(later.code, 0, later.err);
   });
 

@@ -77,8 +77,8 @@ describe('restoring single secrets of Vault', function () {
     const { out, err } = await site.cli.run(
       [
         ...['restore', manifest.id, '--yes', '--json', '--keys-env', 'KEYS'],
-        ...names.flatMap((name) => ['--only', `secret:${name}`]),
-        ...['--conflict-of', 'secret/kv/replaced=replace'],
+        ...names.flatMap((name) => ['--only', `secret/${name}`]),
+        ...['--conflict', 'secret/kv/replaced=replace'],
       ],
       { PATH: `${dirname(vault.program)}:${process.env['PATH'] ?? ''}`, KEYS: vault.keys.join() },
     );

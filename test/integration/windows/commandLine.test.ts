@@ -51,9 +51,9 @@ describe('The command line on Windows', function () {
   it('backs up, lists, verifies and restores, whatever the case of drive and cluster name', async () => {
     const backupFolder = asWindowsPath(join(folder.path, 'vault'));
     configure('Prod', backupFolder);
-    await ok('create', 'Prod');
+    await ok('backup', 'Prod');
     configure('PROD', backupFolder.replace('Z:', 'z:').replaceAll('\\', '/'));
-    await ok('create', 'PROD');
+    await ok('backup', 'PROD');
     const { backups } = JSON.parse(await ok('list', '--json')) as Listed;
     assert.deepEqual(
       backups.map(({ manifest }) => manifest.cluster),
@@ -64,7 +64,7 @@ describe('The command line on Windows', function () {
     await ok('verify', id);
     await ok('restore', id, '--to', 'PROD', '--yes');
     assert.equal((await consul.request('GET', '/v1/kv/app?raw')).body.toString(), 'as it was');
-    await ok('delete', id, '--yes');
+    await ok('manage', 'delete', id, '--yes');
   });
 
   it('runs hooks that are batch files, and says how to run others', async () => {

@@ -76,7 +76,7 @@ export function roundTrip({ system, start, snapshotCommand, write, read }: Round
     const policy = { schedules: [{ interval: '1y', count: 2 }] };
     await at.configure({ prod: { ...entry, policy, copies: ['./copies'] } });
     await change('backed up');
-    ({ backup } = (await at.json(['create', 'prod'])) as { backup: BackupFile });
+    ({ backup } = (await at.json(['backup', 'prod'])) as { backup: BackupFile });
   });
   after(() => stop?.());
 
@@ -108,7 +108,7 @@ export function roundTrip({ system, start, snapshotCommand, write, read }: Round
     await change('saved by the vendor');
     await vendor('save', file);
     await change('changed after that');
-    const { report } = (await at.json(['inspect', file])) as { report: SnapshotReport };
+    const { report } = (await at.json(['show', file, '--contents'])) as { report: SnapshotReport };
     assert.equal(report.identity.index, await vendorsIndex(file));
     await ours('restore', file, '--to', 'prod', '--yes', '--no-safety-backup');
     await waitUntilAllHave('saved by the vendor');

@@ -56,7 +56,7 @@ export async function startDocker() {
   const base = {
     node: engine.node,
     disks: [volumes],
-    selector: 'stack:app',
+    selector: 'stack/app',
     changingRequests: 50,
     folderOf: (place) => join(volumes, `app_${place}`, '_data'),
     idsOf: (place) => [`volume/${host}/app_${place}`],

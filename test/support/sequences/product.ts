@@ -177,10 +177,10 @@ export class Product extends ClusterSite {
       return ['restore', command.backup, '--only', this.platform.selector, ...conflict, '--yes'];
     }
     return {
-      backup: ['create', 'prod'],
-      resume: ['resume', 'prod'],
-      finish: ['resume', 'prod', '--finish', '--yes'],
-      goBack: ['resume', 'prod', '--go-back', '--yes'],
+      backup: ['backup', 'prod'],
+      resume: ['repair', 'prod', '--clean-up'],
+      finish: ['repair', 'prod', '--finish', '--yes'],
+      goBack: ['repair', 'prod', '--go-back', '--yes'],
       prune: ['prune', 'prod', '--yes'],
     }[command.kind];
   }

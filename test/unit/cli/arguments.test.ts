@@ -22,7 +22,7 @@ describe('The argument parser of the command line', () => {
   });
 
   it('passes label and mode to create', async () => {
-    const outcome = await run(['create', 'prod', '--label', 'nightly', '--mode', 'stale'], {
+    const outcome = await run(['backup', 'prod', '--label', 'nightly', '--mode', 'stale'], {
       operations: done,
     });
     assert.equal(outcome.code, 0);
@@ -43,13 +43,13 @@ describe('The argument parser of the command line', () => {
     'an unknown option': ['list', '--nope'],
     'a missing argument': ['show'],
     'one argument too many': ['show', 'a', 'b'],
-    'a missing value': ['create', 'prod', '--label'],
-    'a bad choice': ['inspect', 'x', '--format', 'xml'],
-    'a bad number': ['inspect', 'x', '--kvdetails', '--kvdepth', 'two'],
-    'a key filter without --kvdetails': ['inspect', 'x', '--kvfilter', 'a'],
+    'a missing value': ['backup', 'prod', '--label'],
+    'a bad choice': ['show', 'x', '--format', 'xml'],
+    'a bad number': ['show', 'x', '--kvdetails', '--kvdepth', 'two'],
+    'a key filter without --kvdetails': ['show', 'x', '--kvfilter', 'a'],
     'no target for the restore of a file': ['restore', '-', '--yes'],
-    'an unknown cluster': ['create', 'nope'],
-    'a bad label': ['create', 'prod', '--label', ' '],
+    'an unknown cluster': ['backup', 'nope'],
+    'a bad label': ['backup', 'prod', '--label', ' '],
     'a variable that is not set': [
       'restore',
       ID,
@@ -93,7 +93,7 @@ describe('The argument parser of the command line', () => {
 
   it('exits with the code of the error’s category', async () => {
     const failing = (error: Error) =>
-      run(['create', 'prod'], { operations: { backup: () => Promise.reject(error) } });
+      run(['backup', 'prod'], { operations: { backup: () => Promise.reject(error) } });
     const message = 'Something.';
     assert.equal((await failing(backupFolderErrors.diskFull({ message }))).code, 1);
     assert.equal((await failing(new TypeError('a bug'))).code, 1);
@@ -105,10 +105,10 @@ describe('The argument parser of the command line', () => {
 
   it('gives the details of an error only with --verbose', async () => {
     const operations = { backup: () => Promise.reject(new TypeError('a bug')) };
-    const plain = await run(['create', 'prod'], { operations });
+    const plain = await run(['backup', 'prod'], { operations });
     assert.doesNotMatch(plain.err, /at .*arguments\.test/);
     assert.match(plain.err, /\[core\.unexpected\]/);
-    const verbose = await run(['create', 'prod', '--verbose'], { operations });
+    const verbose = await run(['backup', 'prod', '--verbose'], { operations });
     assert.match(verbose.err, /at .*arguments\.test/);
   });
 });
@@ -129,7 +129,7 @@ describe('The configuration of the command line', () => {
 
   it('is never read from the current folder, whose file is only mentioned in errors', async () => {
     await writeFile(join(folder, 'cluster-backup.jsonc'), '{}');
-    const outcome = await run(['create', 'other'], { cwd: folder });
+    const outcome = await run(['backup', 'other'], { cwd: folder });
     assert.equal(paramsOfCall(outcome, 'readConfig'), '/home/me/cluster-backup.jsonc');
     assert.equal(outcome.code, 2);
     assert.match(outcome.err, /clusters: prod\. .*cluster-backup\.jsonc in this folder/);
@@ -139,7 +139,7 @@ describe('The configuration of the command line', () => {
 
   it('is refused if its defaults are invalid, because a backup might not be encrypted', async () => {
     const problems = [{ message: '"encryption": Invalid input.', offset: 0, line: 3 }];
-    const outcome = await run(['create', 'prod'], { config: { problems }, operations: done });
+    const outcome = await run(['backup', 'prod'], { config: { problems }, operations: done });
     assert.equal(outcome.code, 2);
     assert.match(
       outcome.err,
@@ -151,12 +151,12 @@ describe('The configuration of the command line', () => {
   it('keeps the valid clusters usable if one is invalid, and reports that one', async () => {
     const problems = [{ cluster: 'dev', message: 'Cluster "dev": no.', offset: 0, line: 9 }];
     const world = { config: { clusters: [cluster()], problems }, operations: done };
-    assert.equal((await run(['create', 'prod'], world)).code, 0);
+    assert.equal((await run(['backup', 'prod'], world)).code, 0);
     assert.match(
-      (await run(['create', 'dev'], world)).err,
+      (await run(['backup', 'dev'], world)).err,
       /:9: Cluster "dev": no\. \[config\.inv/,
     );
-    const listed = await run(['clusters', '--no-status'], world);
+    const listed = await run(['status', '--offline'], world);
     assert.match(listed.out, /^prod /m);
     assert.equal(listed.code, 2);
   });

@@ -35,7 +35,7 @@ const refused: Copy = () =>
 
 describe('copies of a new backup', () => {
   it('are made after the backup was reported, and each location is reported by itself', async () => {
-    const { code, out, err } = await run(['create', 'prod'], world(refused));
+    const { code, out, err } = await run(['backup', 'prod'], world(refused));
     assert.equal(code, 4);
     assert.match(out, /^Backed up "prod"/);
     assert.match(err, /"prod" was copied to \/mnt\/usb\./);
@@ -48,7 +48,7 @@ describe('copies of a new backup', () => {
   it('are left to the agent to retry if one works for the cluster', async () => {
     const activity = { cluster: 'prod', scheduled: true, started: NOW.toISOString() } as Activity;
     const of = async (by: string) =>
-      run(['create', 'prod'], world(refused, ['prod'], { activities: [{ ...activity, by }] }));
+      run(['backup', 'prod'], world(refused, ['prod'], { activities: [{ ...activity, by }] }));
     assert.match((await of('here:1 (agent)')).err, /The agent will try again\. To try again now, /);
     assert.doesNotMatch((await of('here:1 (command line)')).err, /agent/);
   });
@@ -62,7 +62,7 @@ describe('copies of a new backup', () => {
       });
     const { signal } = stop;
     const { code, out, err } = await run(
-      ['create', 'prod', '--json'],
+      ['backup', 'prod', '--json'],
       world(hangs, ['prod'], { signal }),
     );
     assert.equal(code, 130);
@@ -76,7 +76,7 @@ describe('copies of a new backup', () => {
 
   it('start after all backups, and an unresponsive location is tried only once', async () => {
     const { code, out, calls, err } = await run(
-      ['create', '--all', '--json'],
+      ['backup', '--all', '--json'],
       world(refused, ['prod', 'test']),
     );
     assert.equal(code, 4, err);

@@ -21,12 +21,12 @@ describe('Secrets on the command line', () => {
       .secrets.token;
 
   it('come from the environment, with a dedicated variable for a stored secret', async () => {
-    const byName = await run(['create', 'prod'], {
+    const byName = await run(['backup', 'prod'], {
       ...withToken({ env: 'TOK' }),
       env: { TOK: TOKEN },
     });
     assert.equal(tokenOf(byName), TOKEN);
-    const stored = await run(['create', 'prod'], {
+    const stored = await run(['backup', 'prod'], {
       ...withToken({ secret: 'my-token' }),
       env: { CLUSTER_BACKUP_SECRET_MY_TOKEN: TOKEN },
     });
@@ -34,7 +34,7 @@ describe('Secrets on the command line', () => {
   });
 
   it('are asked for in a hidden prompt, but only if they are stored secrets', async () => {
-    const outcome = await run(['create', 'prod'], {
+    const outcome = await run(['backup', 'prod'], {
       ...withToken({ secret: 'my-token' }),
       typed: TOKEN,
     });
@@ -42,7 +42,7 @@ describe('Secrets on the command line', () => {
     assert.equal(tokenOf(outcome), TOKEN);
     assert.match(outcome.err, /Token of cluster "prod" at http:\/\/c:8500: /);
     assert.ok(!outcome.err.includes(TOKEN));
-    const env = await run(['create', 'prod'], { ...withToken({ env: 'TOK' }), typed: TOKEN });
+    const env = await run(['backup', 'prod'], { ...withToken({ env: 'TOK' }), typed: TOKEN });
     assert.equal(env.code, 3);
   });
 
@@ -73,8 +73,8 @@ describe('Secrets on the command line', () => {
 
   it('cause an error that names the variable if there is no terminal to ask on', async () => {
     for (const argv of [
-      ['create', 'prod'],
-      ['create', 'prod', '--json'],
+      ['backup', 'prod'],
+      ['backup', 'prod', '--json'],
     ]) {
       const outcome = await run(argv, {
         ...withToken({ secret: 'my-token' }),
@@ -98,7 +98,7 @@ describe('Secrets on the command line', () => {
     try {
       const file = join(folder, 'token');
       const withFile = (env: Record<string, string>) =>
-        run(['create', 'prod'], { ...withToken({ secret: 'my-token' }), env });
+        run(['backup', 'prod'], { ...withToken({ secret: 'my-token' }), env });
       const name = 'CLUSTER_BACKUP_SECRET_MY_TOKEN';
       for (const [content, expected] of [
         [`${TOKEN}\n`, TOKEN],
@@ -142,11 +142,11 @@ describe('Secrets on the command line', () => {
       } as CliScenario['operations'] & object,
     };
     for (const flags of [[], ['--verbose'], ['--json'], ['--json', '--verbose']]) {
-      const { out, err } = await run(['create', 'prod', ...flags], world);
+      const { out, err } = await run(['backup', 'prod', ...flags], world);
       assert.ok(!(out + err).includes(TOKEN), `${flags.join(' ')}: ${out}${err}`);
       assert.match(err, /•••/);
     }
-    const noted = await run(['create', 'prod', '--json'], {
+    const noted = await run(['backup', 'prod', '--json'], {
       ...world,
       operations: {
         backup: () => Promise.resolve({ backup: backup({ notes: [`By ${TOKEN}`] }) }),
@@ -184,14 +184,14 @@ describe('The passphrase that opens a backup', () => {
     (paramsOfCall(outcome, 'inspect') as { decryption: unknown } | undefined)?.decryption;
 
   it('comes from its cluster, without asking for the token', async () => {
-    const outcome = await run(['inspect', ID, '--json'], world({ env: { PASS: 'open sesame' } }));
+    const outcome = await run(['show', ID, '--contents', '--json'], world({ env: { PASS: 'open sesame' } }));
     assert.equal(outcome.code, 0, outcome.err);
     assert.deepEqual(decryption(outcome), { passphrase: 'open sesame' });
   });
 
   it('comes from --passphrase-env if that is given', async () => {
     const outcome = await run(
-      ['inspect', ID, '--json', '--passphrase-env', 'P2'],
+      ['show', ID, '--contents', '--json', '--passphrase-env', 'P2'],
       world({ env: { PASS: 'open sesame', P2: 'other' } }),
     );
     assert.deepEqual(decryption(outcome), { passphrase: 'other' });
@@ -199,7 +199,7 @@ describe('The passphrase that opens a backup', () => {
 
   it('is asked for on a terminal if the configuration has none', async () => {
     const none = { config: { clusters: [cluster()] } };
-    const outcome = await run(['inspect', ID, '--format', 'json'], {
+    const outcome = await run(['show', ID, '--contents', '--format', 'json'], {
       ...world(none),
       typed: 'open sesame',
       operations: {
@@ -208,7 +208,7 @@ describe('The passphrase that opens a backup', () => {
     });
     assert.deepEqual(decryption(outcome), { passphrase: 'open sesame' });
     assert.equal(outcome.out, '{}\n');
-    const closed = await run(['inspect', ID], world(none));
+    const closed = await run(['show', ID, '--contents'], world(none));
     assert.equal(closed.code, 3);
     assert.match(closed.err, /\[core\.needsPassphrase\]\nNext: .*--passphrase-env/);
   });

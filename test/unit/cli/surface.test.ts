@@ -59,11 +59,10 @@ describe('A mistyped command line', () => {
     });
   }
 
-  it('gets a suggestion for an option, but never a hidden one', async () => {
+  it('gets a suggestion for an option', async () => {
     assert.match((await call('restore prod --dryrun')).err, /Did you mean "--dry-run"\?/);
     assert.match((await call('restore prod --namespace a')).err, /Did you mean "--only"\?/);
     assert.match((await call('manage pin a --jsn')).err, /"--json".*manage pin --help/);
-    assert.doesNotMatch((await call('backup --new-vaul')).err, /--new-vault/);
   });
 });
 
@@ -77,18 +76,9 @@ describe('The listed commands', () => {
     assert.match(err, /prod and staging/);
   });
 
-  for (const [line, old, operation] of [
-    ['verify prod --restore', 'rehearse prod', 'rehearse'],
-    ['show prod --contents', 'inspect prod', 'inspect'],
-    ['show prod --kvdetails', 'inspect prod --kvdetails', 'inspect'],
-    [`manage pin ${ID}`, `pin ${ID}`, 'pin'],
-  ] as const) {
-    it(`${line} does what its old form does`, async () => {
-      const params = paramsOfCall(await call(line), operation);
-      assert.ok(params);
-      assert.deepEqual(params, paramsOfCall(await call(old), operation));
-    });
-  }
+  it('read the contents for an option that needs them', async () => {
+    assert.ok(paramsOfCall(await call('show prod --kvdetails'), 'inspect'));
+  });
 
   it('change nothing in a dry run', async () => {
     const deleted = await call(`manage delete ${ID} --dry-run`);

@@ -32,7 +32,7 @@ describe('A passphrase that is typed', () => {
       .encryption;
 
   it('is asked for once if it opens the newest backup', async () => {
-    const outcome = await run(['create', 'prod'], world('right'));
+    const outcome = await run(['backup', 'prod'], world('right'));
     assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'right' });
     assert.equal(outcome.err.match(/: $/gm)?.length, 1);
   });
@@ -42,7 +42,7 @@ describe('A passphrase that is typed', () => {
     const clusters = Object.keys(passphrases).map((name) =>
       cluster({ name, encryption: { passphrase: { secret: name } } }),
     );
-    const { calls } = await run(['create', '--all'], {
+    const { calls } = await run(['backup', '--all'], {
       config: { clusters },
       typed: 'right\nanother',
       operations: {
@@ -60,7 +60,7 @@ describe('A passphrase that is typed', () => {
 
   it('is asked for twice if it is the first passphrase', async () => {
     const outcome = await run(
-      ['create', 'prod'],
+      ['backup', 'prod'],
       world('the first\nthe frist\nthe first\nthe first', true),
     );
     assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'the first' });
@@ -68,17 +68,17 @@ describe('A passphrase that is typed', () => {
   });
 
   it('can be corrected or confirmed as new if it does not open the newest backup', async () => {
-    const corrected = await run(['create', 'prod'], world('not right\n\nright'));
+    const corrected = await run(['backup', 'prod'], world('not right\n\nright'));
     assert.deepEqual(used(corrected), { kind: 'passphrase', passphrase: 'right' });
     assert.match(corrected.err, /does not open the newest backup, prod\.snap\.gpg/);
-    const changed = await run(['create', 'prod'], world('a new one\na new one'));
+    const changed = await run(['backup', 'prod'], world('a new one\na new one'));
     assert.deepEqual(used(changed), { kind: 'passphrase', passphrase: 'a new one' });
   });
 
   it('follows the rule for new passphrases, also after a mistake', async () => {
     for (const isFirst of [true, false]) {
       const typed = 'x\nlong enough\nlong enough';
-      const outcome = await run(['create', 'prod'], world(typed, isFirst));
+      const outcome = await run(['backup', 'prod'], world(typed, isFirst));
       assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'long enough' });
       assert.match(outcome.err, /Use at least 8 characters/);
     }
@@ -87,10 +87,10 @@ describe('A passphrase that is typed', () => {
   it('follows the stricter rule of a cluster type, unless it opens the newest backup', async () => {
     const systems = [{ ...consul, passphraseRule: { minLength: 12, advice: 'It needs 12.' } }];
     const typed = 'only eleven\njust twelve!\njust twelve!';
-    const outcome = await run(['create', 'prod'], { ...world(typed, true), systems });
+    const outcome = await run(['backup', 'prod'], { ...world(typed, true), systems });
     assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'just twelve!' });
     assert.match(outcome.err, /It needs 12\./);
-    const known = await run(['create', 'prod'], { ...world('right'), systems });
+    const known = await run(['backup', 'prod'], { ...world('right'), systems });
     assert.deepEqual(used(known), { kind: 'passphrase', passphrase: 'right' });
   });
 });
@@ -118,7 +118,7 @@ describe('cluster-backup manage passphrase', () => {
   });
 
   it('shows which passphrase opens each backup, including previous ones from the environment', async () => {
-    const outcome = await run(['passphrase', 'prod'], of('present', 'former'));
+    const outcome = await run(['manage', 'passphrase', 'prod'], of('present', 'former'));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, /current passphrase\n.*previous passphrase\n/);
     assert.deepEqual(
@@ -131,19 +131,19 @@ describe('cluster-backup manage passphrase', () => {
   });
 
   it('exits with 3 if no known passphrase opens a backup', async () => {
-    const { code, err } = await run(['passphrase', 'prod'], of('present', 'neither'));
+    const { code, err } = await run(['manage', 'passphrase', 'prod'], of('present', 'neither'));
     assert.equal(code, 3);
     assert.match(err, /1 backup of "prod" can't be opened.*CLUSTER_BACKUP_SECRET_PW_FORMER/s);
   });
 
   it('re-encrypts only after a confirmation', async () => {
-    const unasked = await run(['passphrase', 'prod', '--encrypt-again'], of('former'));
+    const unasked = await run(['manage', 'passphrase', 'prod', '--encrypt-again'], of('former'));
     assert.match(unasked.err, /cli\.confirmationNeeded/);
     assert.equal(paramsOfCall(unasked, 'applyEncryption'), undefined);
-    const done = await run(['passphrase', 'prod', '--encrypt-again', '--yes'], of('former'));
+    const done = await run(['manage', 'passphrase', 'prod', '--encrypt-again', '--yes'], of('former'));
     assert.equal(done.code, 0, done.err);
     assert.match(done.out, /prod\.snap\.gpg +old encryption.*Re-encrypted: 1 backup\./s);
     const typed = { ...of('former'), typed: 'yes' };
-    assert.equal((await run(['passphrase', 'prod', '--encrypt-again'], typed)).code, 0);
+    assert.equal((await run(['manage', 'passphrase', 'prod', '--encrypt-again'], typed)).code, 0);
   });
 });

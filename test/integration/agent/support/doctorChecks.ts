@@ -8,7 +8,7 @@ import type { RunningAgent } from './runningAgent';
 
 /** Runs `doctor`; the result finds the worst check of a subject. */
 export async function runDoctor(at: CliWorkspace, env: Record<string, string> = {}) {
-  const { out } = await at.run(['doctor', '--json'], env);
+  const { out } = await at.run(['status', '--deep', '--json'], env);
   const { checks } = JSON.parse(out) as { checks: Check[] };
   checks.sort((a, b) => SEVERITY[b.state] - SEVERITY[a.state]);
   return (what: string) => checks.find((one) => one.what === what) ?? assert.fail(out);

@@ -60,7 +60,7 @@ describe('The day on which an intruder destroys all that the agent can reach', f
       // The backup of the next second may be overdue when the run ends.
       assert.equal(code, /scheduled for \S+ was not made/.test(err) ? 4 : 0, err);
     }
-    sheet = (await machine.run(['sheet'])).out;
+    sheet = (await machine.run(['manage', 'sheet'])).out;
 
     await rm(join(machine.backupFolder, 'prod'), { recursive: true });
     await destroyCopies();

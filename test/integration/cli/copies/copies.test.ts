@@ -73,7 +73,7 @@ describe('Copies on the command line', function () {
     return at;
   };
   const create = async (at: CliWorkspace): Promise<string> =>
-    outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
+    outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup.manifest.id;
 
   it('are made after a backup, are shown, and are used if the file is missing or damaged', async () => {
     const at = await place('one', { copies: [bucket, './elsewhere'] });
@@ -124,7 +124,7 @@ describe('Copies on the command line', function () {
     assert.match(path, /^s3:\/\/backups\/ours\/prod\/prod-.*\?endpoint=/);
     const verified = await bare.run(['verify', path, ...OPENED]);
     assert.equal(verified.code, 0, verified.err);
-    const seen = await bare.run(['inspect', path, ...OPENED]);
+    const seen = await bare.run(['show', path, '--contents', ...OPENED]);
     assert.equal(seen.code, 0, seen.err);
 
     // The configuration was recovered, but the backup folder was not.
@@ -171,19 +171,19 @@ describe('Copies on the command line', function () {
   it('make a backup end with 4 if they fail, and are made later by "copy"', async () => {
     const at = await place('four', { copies: [bucket] });
     const wrong = { AWS_ACCESS_KEY_ID: 'another' };
-    const made = await at.run(['create', 'prod', '--quiet'], wrong);
+    const made = await at.run(['backup', 'prod', '--quiet'], wrong);
     assert.equal(made.code, 4);
     assert.match(
       made.err,
       /was not copied to s3:\/\/backups\/ours\. .*To try again, run "cluster-backup manage copy prod"/,
     );
-    const failed = await at.run(['copy', '--json'], wrong);
+    const failed = await at.run(['manage', 'copy', '--json'], wrong);
     assert.equal(failed.code, 1);
     const { results } = copied.parse(JSON.parse(failed.out));
     assert.equal(results[0]?.copies[0]?.error?.code, 'copies.denied');
-    const done = copied.parse(await at.json(['copy', 'prod']));
+    const done = copied.parse(await at.json(['manage', 'copy', 'prod']));
     assert.deepEqual(done.results[0]?.copies[0]?.copied, [made.out.trim()]);
-    const idle = copied.parse(await at.json(['copy']));
+    const idle = copied.parse(await at.json(['manage', 'copy']));
     assert.deepEqual(idle.results[0]?.copies[0], { copied: [], removed: [] });
   });
 
@@ -197,7 +197,7 @@ describe('Copies on the command line', function () {
     ];
     const policy = { verify: { every: '30d' }, notices };
     const at = await place('verified', { copies: [to], policy });
-    const { path, manifest } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+    const { path, manifest } = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup;
     const object = `minio/${s3.bucket}/verified/prod/${manifest.file}`;
     const whole = await readFile(path);
     const flipped = join(at.folder, 'flipped');
@@ -251,7 +251,7 @@ describe('Copies on the command line', function () {
       for (let before = -1; before < seen.size;) {
         before = seen.size;
         const isKilled = () => seen.size > before;
-        const { child, result } = at.start(['copy', 'prod', '--to', address(way.address)]);
+        const { child, result } = at.start(['manage', 'copy', 'prod', '--to', address(way.address)]);
         // The server gets each kind of request once, and the process is killed before it sees the response.
         const when = (method: string, path: string): boolean => {
           const { pathname, searchParams } = new URL(path, way.address);
@@ -293,8 +293,8 @@ describe('Copies on the command line', function () {
     const { backups } = listed.parse(await one.json(['list', '--at', there]));
     assert.deepEqual(backups.map(({ manifest }) => manifest.id).sort(), newest.sort());
     const itself = await place('itself', { copies: ['./vault'] });
-    assert.equal((await itself.run(['create', 'prod'])).code, 4);
-    assert.match((await itself.run(['copy'])).out, /is the backup folder itself/);
+    assert.equal((await itself.run(['backup', 'prod'])).code, 4);
+    assert.match((await itself.run(['manage', 'copy'])).out, /is the backup folder itself/);
   });
 
   it('refuse a location with keys in its address, an unknown option or an unknown protocol', async () => {
@@ -305,7 +305,7 @@ describe('Copies on the command line', function () {
       ['rclone:nas', /rclone:REMOTE:PATH/],
     ] as const) {
       const at = await place('six', { copies: [to] });
-      const { code, err } = await at.run(['create', 'prod']);
+      const { code, err } = await at.run(['backup', 'prod']);
       assert.equal(code, 2, err);
       assert.match(err, told);
       assert.doesNotMatch(err, /SECRET@/);

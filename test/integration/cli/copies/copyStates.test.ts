@@ -88,7 +88,7 @@ describe('The state of copies on the command line', function () {
     const backupFolder = openBackupFolder({ folder: at.backupFolder, clock });
     const { manifest, path } = await writeBackup(backupFolder, Buffer.from('of prod'));
     const { id } = manifest;
-    const copy = async () => copied.parse(await at.json(['copy'])).results[0]?.copies[0];
+    const copy = async () => copied.parse(await at.json(['manage', 'copy'])).results[0]?.copies[0];
     assert.deepEqual(await copy(), { copied: [id], stored: 1 });
 
     const own = join(there, 'prod', `${manifest.file}.manifest.json`);
@@ -98,7 +98,7 @@ describe('The state of copies on the command line', function () {
     const { backups, unreadable } = listed.parse(await at.json(['list', '--at', there]));
     assert.deepEqual([backups.length, unreadable[0]?.error.code], [0, 'vault.newerManifest']);
     assert.match((await at.run(['show', id])).out, /^Copy .*NOT READABLE since/m);
-    assert.match((await at.run(['doctor'])).out, /^WARN {2}prod, copies: .* can't be read/m);
+    assert.match((await at.run(['status', '--deep'])).out, /^WARN {2}prod, copies: .* can't be read/m);
 
     const file = await readFile(path);
     await rm(path);

@@ -144,7 +144,7 @@ describe('The encryption of copies', function () {
     const deleted = await backUp();
     await configure({ ...ENCRYPTED });
     await backUp();
-    await run(0, 'delete', deleted.manifest.id, '--yes');
+    await run(0, 'manage', 'delete', deleted.manifest.id, '--yes');
     await configure({ ...ENCRYPTED, copies: [bucket] });
     await run(0, 'manage', 'copy');
     const status = await run(4, 'status');

@@ -53,7 +53,7 @@ describe('init --from', function () {
     const old = await machine('old', env);
     const prod = { system: 'consul', address: consul.address, copies: [location], ...entry };
     await old.configure({ prod });
-    await old.json(['create', 'prod']);
+    await old.json(['backup', 'prod']);
     return old;
   }
 
@@ -91,7 +91,7 @@ describe('init --from', function () {
       ...ENCRYPTED,
       policy: { ...POLICY, manualCount: 2, before: [{ command: ['touch', trace] }] },
     });
-    await old.json(['create', 'prod']);
+    await old.json(['backup', 'prod']);
     const copies = await backupsIn(location);
     const at = await machine('new');
     assert.deepEqual((await addTo(at, ...OPEN)).off, ['policy.before']);
@@ -102,9 +102,9 @@ describe('init --from', function () {
     await at.json(['restore', 'prod', '--yes']);
     const { code, err } = await at.run(['agent', '--once']);
     assert.equal(code, 0, err);
-    for (const command of ['create', 'create']) await at.json([command, 'prod']);
+    for (let made = 0; made < 2; made++) await at.json(['backup', 'prod']);
     await at.json(['prune', 'prod', '--yes']);
-    await at.json(['copy', 'prod']);
+    await at.json(['manage', 'copy', 'prod']);
     const now = await backupsIn(location);
     assert.ok(now.length > copies.length && copies.every((name) => now.includes(name)));
     assert.equal(existsSync(trace), false);
@@ -138,14 +138,14 @@ describe('init --from', function () {
     const at = await machine('new');
     const once = await at.run(['agent', '--once']);
     assert.equal(once.code, 0, once.err);
-    assert.match(await said(at, 'copy', 'prod'), /not copied to .*"readOnly"/);
+    assert.match(await said(at, 'manage', 'copy', 'prod'), /not copied to .*"readOnly"/);
     await at.json(['verify', 'prod', '--copies']);
     const env = { PASSPHRASE: 'the new passphrase', PASSPHRASE_FORMER: PASSPHRASE };
-    await at.json(['passphrase', 'prod', '--encrypt-again', '--yes'], env);
+    await at.json(['manage', 'passphrase', 'prod', '--encrypt-again', '--yes'], env);
     assert.deepEqual(await timesAtLocation(), before);
 
     await writeFile(at.config, (await readFile(at.config, 'utf8')).replace('"readOnly": true', ''));
-    await at.json(['copy', 'prod']);
+    await at.json(['manage', 'copy', 'prod']);
     assert.ok((await backupsIn(location)).length > 1);
   });
 
@@ -179,7 +179,7 @@ describe('init --from', function () {
   it('follows a change of the passphrase, and opens with gpg', async () => {
     const old = await backedUp({ ...ENCRYPTED, token: { env: 'TOKEN' } }, { TOKEN: 'a token' });
     const env = { PASSPHRASE: 'the new passphrase', PASSPHRASE_FORMER: PASSPHRASE };
-    await old.json(['passphrase', 'prod', '--encrypt-again', '--yes'], env);
+    await old.json(['manage', 'passphrase', 'prod', '--encrypt-again', '--yes'], env);
     const { stdout } = await promisify(execFile)(await ensureGpg(), [
       ...['--homedir', old.folder, '--batch', '--no-autostart', '--pinentry-mode', 'loopback'],
       ...['--passphrase', env.PASSPHRASE, '--decrypt', join(location, 'prod', '.configuration')],
@@ -198,7 +198,7 @@ describe('init --from', function () {
     ] as const) {
       await rm(join(at, 'prod', '.configuration'));
       await mkdir(join(at, 'prod', '.configuration'));
-      const { code, err } = await old.run(['create', 'prod']);
+      const { code, err } = await old.run(['backup', 'prod']);
       assert.equal(code, 0, err);
       assert.match(err, expected);
     }
@@ -214,7 +214,7 @@ describe('init --from', function () {
     await addTo(at, '--backup-folder', 'fresh');
     const text = await readFile(at.config, 'utf8');
     await writeFile(at.config, text.replace('"system"', '"policy": {"manualCount": 1}, "system"'));
-    await at.json(['create', 'prod']);
+    await at.json(['backup', 'prod']);
     const backups = await backupsIn(location);
     assert.deepEqual([backups.length, backups.includes(backup)], [2, true]);
   });
@@ -232,7 +232,7 @@ describe('init --from', function () {
     const { off } = await addTo(at, '--private-key', file('own.key'));
     assert.deepEqual(off, ['encryption.publicKeys']);
     await at.json(['restore', 'prod', '--yes']);
-    await at.json(['create', 'prod']);
+    await at.json(['backup', 'prod']);
     const { err } = await at.run(['verify', 'prod', '--private-key', file('other.key')]);
     assert.match(err, /core\.needsKey/);
   });
@@ -240,10 +240,10 @@ describe('init --from', function () {
   it('finds a renamed cluster under its new name, with the copies of its pruned backups', async () => {
     const copies = [{ to: location, keep: { manualCount: 5 } }];
     const old = await backedUp({ ...ENCRYPTED, copies, policy: { manualCount: 1 } });
-    await old.json(['create', 'prod']);
+    await old.json(['backup', 'prod']);
     await old.json(['prune', 'prod', '--yes']);
     await rename(old, 'prod', 'live');
-    assert.match((await old.run(['copy', 'live'])).err, /were moved to its new name "live"/);
+    assert.match((await old.run(['manage', 'copy', 'live'])).err, /were moved to its new name "live"/);
     const { clusters } = z
       .object({ clusters: z.array(z.object({ cluster: z.string(), backups: z.number() })) })
       .parse(await (await machine('new')).json(init(...OPEN)));
@@ -258,7 +258,7 @@ describe('init --from', function () {
     return (err + out).replace(/\s+/g, ' ');
   };
   const create = async (at: CliWorkspace, name = 'prod') =>
-    /Backed up "\w+": (\w+)/.exec(await said(at, 'create', name))?.[1] ?? assert.fail('no backup');
+    /Backed up "\w+": (\w+)/.exec(await said(at, 'backup', name))?.[1] ?? assert.fail('no backup');
 
   it('lets the user choose after a second machine has copied to the same location', async () => {
     const old = await backedUp({ ...ENCRYPTED, policy: { manualCount: 7 } });
@@ -268,7 +268,7 @@ describe('init --from', function () {
     const real = await create(old);
     const stale = await create(test);
     for (const at of [old, test])
-      assert.match(await said(at, 'copy', 'prod'), /Another backup folder also copies "prod"/);
+      assert.match(await said(at, 'manage', 'copy', 'prod'), /Another backup folder also copies "prod"/);
 
     const at = await machine('new');
     const both = new RegExp(`2 backup folders .* backup ${real} .* recovered .* backup ${stale}`);
@@ -285,10 +285,10 @@ describe('init --from', function () {
       let newest = await create(await backedUp({ ...ENCRYPTED, policy: { manualCount: 7 } }));
       const second = await machine('second');
       await addTo(second, ...OPEN);
-      if (isRefilled) await second.json(['refill', '--yes']);
+      if (isRefilled) await second.json(['repair', '--refill', '--yes']);
       else newest = await create(second);
       await rename(second, 'prod', 'live');
-      assert.doesNotMatch(await said(second, 'copy', 'live'), /Another backup folder/);
+      assert.doesNotMatch(await said(second, 'manage', 'copy', 'live'), /Another backup folder/);
       const stay = await backupsIn(location);
       assert.equal(stay.length, isRefilled ? 0 : 2);
       const listed = await said(second, 'list', 'live');
@@ -310,7 +310,7 @@ describe('init --from', function () {
     await addTo(second, ...OPEN);
     await second.json(['list', 'prod']);
     await rename(second, 'prod', 'live');
-    await second.run(['copy', 'live']);
+    await second.run(['manage', 'copy', 'live']);
     const at = await machine('new');
     assert.ok((await addTo(at, 'live', ...OPEN)).storedAt);
     assert.doesNotMatch(await said(at, 'status', 'live'), /no intact/);
@@ -338,8 +338,8 @@ describe('init --from', function () {
     await addTo(second, ...OPEN);
     await second.json(['restore', 'prod', '--yes']);
     const mistyped = { PASSPHRASE: 'correct horse batterz' };
-    assert.match((await second.run(['create', 'prod'], mistyped)).err, /config\.otherPassphrase/);
-    await second.json(['create', 'prod', '--new-passphrase'], mistyped);
+    assert.match((await second.run(['backup', 'prod'], mistyped)).err, /config\.otherPassphrase/);
+    await second.json(['backup', 'prod', '--new-passphrase'], mistyped);
 
     const at = await machine('new');
     const older = new RegExp(`1 newer backup needs another passphrase.* backup ${id}`);
@@ -420,7 +420,7 @@ describe('init --from', function () {
       location = `s3://locked/clusters?endpoint=${s3.endpoint}`;
       const copies = [{ to: location, lock: { mode: 'governance', for: '1d' } }];
       const old = await backedUp({ ...ENCRYPTED, copies }, s3.env);
-      assert.doesNotMatch((await old.run(['create', 'prod'])).err, /Warning/);
+      assert.doesNotMatch((await old.run(['backup', 'prod'])).err, /Warning/);
       const file = { Bucket: 'locked', Key: 'clusters/prod/.configuration' };
       await s3.client.send(new PutObjectCommand({ ...file, Body: 'other' }));
       await s3.client.send(new DeleteObjectCommand(file));

@@ -46,7 +46,7 @@ describe('The backups of a cluster with copies', function () {
     };
     const older = await make('2026-01-01T12:00:00.000Z');
     const newer = await make('2026-01-03T12:00:00.000Z');
-    await at.json(['copy']);
+    await at.json(['manage', 'copy']);
     const list = async (env = {}) =>
       listed.parse(JSON.parse((await at.run(['list', '--json'], env)).out));
     return { at, there, older, newer, list };
@@ -57,11 +57,11 @@ describe('The backups of a cluster with copies', function () {
     const prod = { system: 'consul', address: '127.0.0.1:1' };
     await at.configure({ prod: { ...prod, copies: [there], policy: { manualCount: 1 } } });
     await Promise.all([rm(older.path), rm(`${older.path}.manifest.json`)]);
-    await at.json(['copy']);
+    await at.json(['manage', 'copy']);
     assert.equal((await list()).onlyCopies.length, 1);
-    const { out } = await at.run(['acknowledge', 'prod', '--yes']);
+    const { out } = await at.run(['repair', 'prod', '--acknowledge', '--yes']);
     assert.match(out, new RegExp(`${older.manifest.id} .*there`));
-    await at.json(['copy']);
+    await at.json(['manage', 'copy']);
     assert.deepEqual((await list()).onlyCopies, []);
   });
 
@@ -76,11 +76,11 @@ describe('The backups of a cluster with copies', function () {
     };
     const lose = async (at: CliWorkspace, { path }: BackupFile) => {
       await Promise.all([rm(path), rm(`${path}.manifest.json`)]);
-      await at.json(['acknowledge', 'prod', '--yes']);
+      await at.json(['repair', 'prod', '--acknowledge', '--yes']);
     };
     assert.equal(await chosen('lost', lose), '2026-01-03');
     assert.equal(
-      await chosen('deleted', (at, { manifest }) => at.json(['delete', manifest.id, '--yes'])),
+      await chosen('deleted', (at, { manifest }) => at.json(['manage', 'delete', manifest.id, '--yes'])),
       '2026-01-01',
     );
   });
@@ -89,12 +89,12 @@ describe('The backups of a cluster with copies', function () {
     const { at, there, older, newer, list } = await place('pinned');
     const prod = { system: 'consul', address: '127.0.0.1:1' };
     await at.configure({ prod: { ...prod, copies: [there], policy: { manualCount: 1 } } });
-    await at.json(['pin', older.manifest.id, newer.manifest.id]);
-    await at.json(['copy']);
-    await at.json(['unpin', newer.manifest.id]);
+    await at.json(['manage', 'pin', older.manifest.id, newer.manifest.id]);
+    await at.json(['manage', 'copy']);
+    await at.json(['manage', 'unpin', newer.manifest.id]);
     await rm(older.path);
-    await at.json(['acknowledge', 'prod', '--yes']);
-    await at.json(['copy']);
+    await at.json(['repair', 'prod', '--acknowledge', '--yes']);
+    await at.json(['manage', 'copy']);
     assert.equal((await list()).onlyCopies.length, 1);
     const copy = await readFile(
       join(there, 'prod', `${newer.manifest.file}.manifest.json`),
@@ -105,12 +105,12 @@ describe('The backups of a cluster with copies', function () {
 
   it('come back into a lost backup folder as they were, and their copies expire as before', async () => {
     const { at, there, older, newer } = await place('refilled', snapshotOf);
-    await at.json(['pin', newer.manifest.id]);
-    await at.json(['copy']);
+    await at.json(['manage', 'pin', newer.manifest.id]);
+    await at.json(['manage', 'copy']);
     await rm(at.backupFolder, { recursive: true });
-    assert.match((await at.run(['refill'])).err, /only unmounted[^]*confirmationNeeded/);
+    assert.match((await at.run(['repair', '--refill'])).err, /only unmounted[^]*confirmationNeeded/);
     assert.equal(await exists(at.backupFolder), false);
-    await at.json(['refill', '--yes']);
+    await at.json(['repair', '--refill', '--yes']);
     const backupFolder = openBackupFolder({ folder: at.backupFolder, clock });
     const facts = ({ path, manifest: { id, sha256, pin, copies } }: BackupFile) => [
       path,
@@ -124,15 +124,15 @@ describe('The backups of a cluster with copies', function () {
       [older.path, older.manifest.id, older.manifest.sha256, undefined, [there]],
     ]);
     await backupFolder.remove(older.manifest.id);
-    assert.match((await at.run(['refill'])).out, /Left out: 1 deleted or pruned backup/);
+    assert.match((await at.run(['repair', '--refill'])).out, /Left out: 1 deleted or pruned backup/);
     await at.configure({ prod: { system: 'consul', copies: [there], policy: { manualCount: 0 } } });
-    assert.match((await at.run(['copy'])).out, /1 copy deleted/);
+    assert.match((await at.run(['manage', 'copy'])).out, /1 copy deleted/);
   });
 
   it('are not believed to be intact because the manifests of their copies say so', async () => {
     const { at } = await place('refilled-junk');
     await rm(at.backupFolder, { recursive: true });
-    const { code, err } = await at.run(['refill', '--yes']);
+    const { code, err } = await at.run(['repair', '--refill', '--yes']);
     assert.equal(code, 1);
     assert.match(err, /is no intact backup/);
     const files = await openBackupFolder({ folder: at.backupFolder, clock }).list('prod');
@@ -147,7 +147,7 @@ describe('The backups of a cluster with copies', function () {
     const content = await readFile(newer.path);
     const second = join(at.folder, 'second');
     await at.configure({ prod: { system: 'consul', copies: [there, second] } });
-    await at.json(['copy']);
+    await at.json(['manage', 'copy']);
     for (const [location, { manifest }] of [
       [there, newer],
       [there, older],
@@ -156,7 +156,7 @@ describe('The backups of a cluster with copies', function () {
       await writeFile(join(location, 'prod', manifest.file), Buffer.alloc(manifest.bytes));
     }
     await Promise.all([rm(newer.path), rm(older.path), rm(`${older.path}.manifest.json`)]);
-    const { code, err } = await at.run(['refill']);
+    const { code, err } = await at.run(['repair', '--refill']);
     assert.equal(code, 1);
     assert.match(err, new RegExp(`${older.manifest.id} is not back`));
     assert.deepEqual(await readFile(newer.path), content);
@@ -194,12 +194,12 @@ describe('The backups of a cluster with copies', function () {
   it('are copied again into an emptied location after the step that the error names', async () => {
     const { at, there } = await place('emptied');
     await rm(there, { recursive: true });
-    const { out, err } = await at.run(['copy']);
+    const { out, err } = await at.run(['manage', 'copy']);
     const [, file = ''] =
       /create\s+(\S+)\s+as\s+an\s+empty/.exec(out + err) ?? assert.fail(out + err);
     await mkdir(there);
     await writeFile(file, '');
-    await at.json(['copy']);
+    await at.json(['manage', 'copy']);
     assert.equal(
       (await readdir(join(there, 'prod'))).filter((name) => name.endsWith('.snap')).length,
       2,
@@ -211,9 +211,9 @@ describe('The backups of a cluster with copies', function () {
     const path = join(at.backupFolder, 'prod', 'by-cron.snap');
     await writeFile(path, (await keysContent({ key: 'value' })).bytes);
     await waitFor(
-      '"clusters" to import the file',
+      '"status" to import the file',
       async () => {
-        await at.run(['clusters', '--no-status']);
+        await at.run(['status', '--offline']);
         return (await exists(`${path}.manifest.json`)) || undefined;
       },
       { timeoutMs: 120_000 },
@@ -229,10 +229,10 @@ describe('The backups of a cluster with copies', function () {
     const content = await keysContent({ key: 'value' });
     const { id, path } = await writeBackupOfDay([at.backupFolder, 'prod'], 1, content);
     await at.json(['verify', id]);
-    await at.json(['copy']);
+    await at.json(['manage', 'copy']);
     await writeFile(path, 'cut');
     await at.configure({ prod: { ...prod, encryption: { passphrase: { env: 'PASSPHRASE' } } } });
-    await at.run(['passphrase', 'prod', '--encrypt-existing', '--yes']);
+    await at.run(['manage', 'passphrase', 'prod', '--encrypt-again', '--yes']);
     const { out, err } = await at.run(['cat', id, 'kv/key']);
     assert.equal(out, 'value', err);
     assert.match(err, /Using its copy/);
@@ -254,10 +254,10 @@ describe('The backups of a cluster with copies', function () {
     const exported = await at.run(['export', 'prod', '-', '--at', '2026-01-02']);
     assert.equal(exported.out, '2026-01-01T12:00:00.000Z', exported.err);
 
-    const unasked = await at.run(['acknowledge', 'prod']);
+    const unasked = await at.run(['repair', 'prod', '--acknowledge']);
     assert.equal(unasked.code, 2);
     assert.match(unasked.out, new RegExp(`${id} .*there`));
-    await at.json(['acknowledge', 'prod', '--yes']);
+    await at.json(['repair', 'prod', '--acknowledge', '--yes']);
     const after = await list();
     assert.deepEqual([after.vanished, after.onlyCopies.length], [[], 2]);
     assert.deepEqual(
@@ -278,14 +278,14 @@ describe('The backups of a cluster with copies', function () {
     const path = join(at.backupFolder, 'prod', twin.file);
     await copyFile(older.path, path);
     await writeFile(`${path}.manifest.json`, JSON.stringify({ ...older.manifest, ...twin }));
-    await at.json(['pin', older.manifest.id.slice(-6)]);
+    await at.json(['manage', 'pin', older.manifest.id.slice(-6)]);
     for (const file of [path, older.path])
       assert.match(await readFile(`${file}.manifest.json`, 'utf8'), /"pin": true/);
-    const deleted = await at.run(['delete', older.manifest.id, '--yes']);
+    const deleted = await at.run(['manage', 'delete', older.manifest.id, '--yes']);
     assert.ok(deleted.out.includes(`Its copies are kept at ${there}.`), deleted.out + deleted.err);
     const { backups, onlyCopies, vanished } = await list();
     assert.deepEqual([backups.length, onlyCopies.length, vanished], [1, 1, []]);
-    assert.match((await at.run(['delete', older.manifest.id, '--yes'])).err, /only as a copy/);
+    assert.match((await at.run(['manage', 'delete', older.manifest.id, '--yes'])).err, /only as a copy/);
   });
 
   it('are listed while a mounted location hangs, which is named as not known', async () => {

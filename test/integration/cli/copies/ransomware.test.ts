@@ -67,7 +67,7 @@ describe('The page "Protect backups from ransomware"', function () {
       (await writeBackup(backupFolder, content, { cluster })).manifest;
     const recordOf = async (id: string) => (await backupFolder.get(id))?.manifest.copies?.[0];
     const copy = async () => {
-      const { code, out, err } = await at.run(['copy']);
+      const { code, out, err } = await at.run(['manage', 'copy']);
       assert.deepEqual([code, err], [0, ''], out);
       return out;
     };
@@ -169,7 +169,7 @@ describe('The page "Protect backups from ransomware"', function () {
     const input = { Bucket: locked.bucket, Key: file?.Key };
     assert.ok((await s3.client.send(new GetObjectRetentionCommand(input))).Retention?.Mode);
 
-    const doctor = (await at.run(['doctor'])).out;
+    const doctor = (await at.run(['status', '--deep'])).out;
     assert.match(doctor, /^ok +blind, copies: .*can't verify, restore or delete/im);
     const { err } = await at.run(['restore', pruned.id, '--to', 'blind', '--dry-run']);
     assert.match(err, /^Error: [^]*^Next: Use a key that may read, such as the recovery\s+key/m);
@@ -180,11 +180,11 @@ describe('The page "Protect backups from ransomware"', function () {
     await configure(await lockBelow('Compliance mode'));
     const earlier = await backUp();
     for (const copied of ['1 backup', '0 backups']) {
-      const { code, out } = await at.run(['copy']);
+      const { code, out } = await at.run(['manage', 'copy']);
       assert.equal(code, 1);
       assert.match(out, new RegExp(`${copied} copied.*permission s3:PutObjectRetention`));
     }
-    assert.match((await at.run(['doctor'])).out, /^WARN +late, copies: .*no confirmed lock/m);
+    assert.match((await at.run(['status', '--deep'])).out, /^WARN +late, copies: .*no confirmed lock/m);
 
     await letAgentSetLocks(s3);
     const later = await backUp();

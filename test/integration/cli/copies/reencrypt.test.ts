@@ -16,7 +16,7 @@ import { CliWorkspace } from '../support/cliWorkspace';
 import { outputSchemas } from '../support/outputSchemas';
 
 const PASSPHRASE = 'correct horse battery';
-const ENCRYPT = ['passphrase', 'prod', '--encrypt-again', '--yes'];
+const ENCRYPT = ['manage', 'passphrase', 'prod', '--encrypt-again', '--yes'];
 const WITH_PASSPHRASE = { passphrase: { env: 'PASSPHRASE' } };
 const { signal } = new AbortController();
 
@@ -58,7 +58,7 @@ describe('Re-encrypting on the command line', function () {
     const at = new CliWorkspace(join(folder.path, name), { ...s3.env, PASSPHRASE });
     const configure = (fields: Record<string, unknown>) =>
       at.configure({ prod: { system: 'consul', address: consul.address, ...fields } });
-    const create = async () => outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+    const create = async () => outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup;
     const encrypt = async (...args: string[]) => {
       const { code, out, err } = await at.run([...ENCRYPT, ...args, '--json']);
       return { code, err, ...resultSchema.parse(JSON.parse(out)) };
@@ -99,7 +99,7 @@ describe('Re-encrypting on the command line', function () {
       const older = await create();
       const newer = await create();
       const contents = [await readFile(newer.path), await readFile(older.path)];
-      assert.equal((await at.run(['delete', older.manifest.id, '--yes'])).code, 0);
+      assert.equal((await at.run(['manage', 'delete', older.manifest.id, '--yes'])).code, 0);
       const prod = join(at.backupFolder, 'prod');
       assert.ok((await readdir(prod)).includes('.notes'));
 

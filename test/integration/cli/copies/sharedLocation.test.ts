@@ -84,7 +84,7 @@ describe('Two machines with the same cluster name and location', function () {
 
   it('refills a lost backup folder with its own backups, also under a new host name', async () => {
     await rm(web2.backupFolder, { recursive: true });
-    await web2.json(['refill', '--yes'], { CLUSTER_BACKUP_MACHINE: 'renamed' });
+    await web2.json(['repair', '--refill', '--yes'], { CLUSTER_BACKUP_MACHINE: 'renamed' });
     assert.equal(await listedIds(web2), newest.web2);
   });
 
@@ -105,7 +105,7 @@ describe('Two machines with the same cluster name and location', function () {
     const at = await machine('script', PASSPHRASES.web2);
     await at.json([...init(), '--test', '--yes']);
     assert.match(await said(at, 'restore', 'docker', '--yes'), /2 machines have backups/);
-    assert.match(await said(at, 'refill', '--yes'), /2 machines have backups/);
+    assert.match(await said(at, 'repair', '--refill', '--yes'), /2 machines have backups/);
     await site.engine.docker('volume', 'rm', 'other');
     await at.json(['restore', newest.web2, '--yes']);
     assert.match(await said(at, 'list'), /Not listed: 1 backup of \S+@web1/);

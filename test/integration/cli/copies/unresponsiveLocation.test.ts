@@ -31,17 +31,17 @@ describe('A copy location that never responds', function () {
     await folder.remove();
   });
 
-  it('does not delay the report of "create", which says what is kept when it is stopped', async () => {
+  it('does not delay the report of "backup", which says what is kept when it is stopped', async () => {
     const at = new CliWorkspace(folder.path, AWS);
     const { port } = server.address() as AddressInfo;
     // The first backup is compared with the copies, so it asks the location earlier.
     await at.configure({ prod: { system: 'consul', address: consul.address } });
-    await at.json(['create', 'prod']);
+    await at.json(['backup', 'prod']);
     const copies = [`s3://box?endpoint=http://127.0.0.1:${port}`, './elsewhere'];
     await at.configure({
       prod: { system: 'consul', address: consul.address, encryption: 'none', copies },
     });
-    const { child, result } = at.start(['create', 'prod']);
+    const { child, result } = at.start(['backup', 'prod']);
     const events: string[] = [];
     server.on('connection', () => events.push('location asked'));
     child.stdout?.on('data', () => events.push('backup reported'));

@@ -68,8 +68,8 @@ export async function followDisasterRecovery(disaster: Disaster): Promise<void> 
   const old = new CliWorkspace(join(folder, 'old'), env);
   const prod = { ...cluster, copies: [copies], encryption: { passphrase: { env: 'PASSPHRASE' } } };
   await old.configure({ prod, staging: prod });
-  const { id } = outputSchemas.create.parse(await old.json(['create', 'prod'])).backup.manifest;
-  await old.json(['create', 'staging']);
+  const { id } = outputSchemas.create.parse(await old.json(['backup', 'prod'])).backup.manifest;
+  await old.json(['backup', 'staging']);
 
   await rm(old.backupFolder, { recursive: true });
   await lose();

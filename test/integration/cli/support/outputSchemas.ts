@@ -244,10 +244,9 @@ export const outputSchemas = {
       )
       .optional(),
   }),
-  clusters: z.strictObject({
-    file: z.string(),
+  status: z.strictObject({
     clusters: z.array(
-      z.strictObject({
+      z.object({
         name: z.string(),
         system: z.string(),
         vault: z.string(),
@@ -285,9 +284,6 @@ export const outputSchemas = {
         backups: z.number(),
         lastBackup: backup.optional(),
       }),
-    ),
-    problems: z.array(
-      z.strictObject({ cluster: z.string().optional(), line: z.number(), message: z.string() }),
     ),
   }),
   activities: z.strictObject({

@@ -68,9 +68,9 @@ describe('Five projects shaped like well-known ones @repeatable', function () {
       cli.configure({ home: { system: 'docker', host, encryption, pause: false } });
     const expected = await readState();
     await configure(machine.engine);
-    const { id } = outputSchemas.create.parse(await cli.json(['create', 'home'])).backup.manifest;
+    const { id } = outputSchemas.create.parse(await cli.json(['backup', 'home'])).backup.manifest;
     assert.deepEqual(await readState(), expected, 'The backup changes nothing.');
-    assert.match((await cli.run(['clusters'])).out, /Restorable/);
+    assert.match((await cli.run(['status'])).out, /Restorable/);
 
     await engines.pop()?.stop();
     await rm(machine.srv, { recursive: true });

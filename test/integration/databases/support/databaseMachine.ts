@@ -74,7 +74,7 @@ export class DatabaseMachine {
   }
 
   async backUpWithImages(...args: string[]): Promise<string> {
-    const { out, err } = await this.cli.run(['create', 'shop', '--json', ...args]);
+    const { out, err } = await this.cli.run(['backup', 'shop', '--json', ...args]);
     const { data } = createdSchema.safeParse(out === '' ? undefined : JSON.parse(out));
     assert.ok(data && data.backup.manifest.incomplete === undefined, err + out);
     return data.backup.manifest.id;

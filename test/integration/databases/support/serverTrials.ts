@@ -67,7 +67,7 @@ export async function startServer(at: DatabaseMachine, server: ServerUnderTest):
 
 /** Returns what a backup says, which must have stored the server's files instead of a dump. */
 export async function problemOfBackup(at: DatabaseMachine): Promise<string> {
-  const { out, err } = await at.cli.run(['create', 'shop', '--no-part', 'images', '--json']);
+  const { out, err } = await at.cli.run(['backup', 'shop', '--no-part', 'images', '--json']);
   assert.match(out, /"manifest"/, err);
   assert.doesNotMatch(out, /"dump\/shop-db-1[^"]*":/);
   return out + err;
@@ -149,7 +149,7 @@ export function killTrials(programs: readonly string[], busy: () => BusyServer):
       let pid = '';
       // A quick program can end between two looks.
       while (pid === '') {
-        const { child, result } = at.cli.start(['create', 'shop', '--no-part', 'images']);
+        const { child, result } = at.cli.start(['backup', 'shop', '--no-part', 'images']);
         pid = (await Promise.race([caught, result.then(() => '')])).trim();
         child.kill('SIGKILL');
         await result;

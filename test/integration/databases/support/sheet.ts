@@ -17,7 +17,7 @@ export async function followSheetOn(
   { edit = (sheet: string) => sheet, programs = [] as string[] } = {},
 ): Promise<string> {
   const { engine, site, srv } = machine;
-  const sheet = await cli.run(['sheet']);
+  const sheet = await cli.run(['manage', 'sheet']);
   assert.equal(sheet.code, 0, sheet.err);
   const root = (await engine.docker('info', '--format', '{{.DockerRootDir}}')).trim();
   const jq = await ensureDebianPackage('jq', 'jq', noLog);

@@ -39,7 +39,7 @@ export async function objectsOn({ machine: { engine } }: DatabaseMachine): Promi
 
 /** Runs `open-database` as a filter. */
 export function filter(at: DatabaseMachine, input: string, ...args: string[]) {
-  const { child, result } = at.cli.start(['open-database', ...args], { stdio: 'pipe' });
+  const { child, result } = at.cli.start(['manage', 'open-database', ...args], { stdio: 'pipe' });
   child.stdin?.on('error', () => undefined).end(input);
   return result;
 }

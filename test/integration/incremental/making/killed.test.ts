@@ -22,7 +22,7 @@ describe('An incremental backup that is killed', function () {
   /** @returns the exit code, or null if it was killed */
   async function create(shouldKill: (step: string) => boolean): Promise<number | null> {
     await site.inVolume('data', 'head -c 1M /dev/urandom > changing');
-    const { child, result } = cli.start(['create', 'prod', '--mode', 'consistent']);
+    const { child, result } = cli.start(['backup', 'prod', '--mode', 'consistent']);
     const step = (name: string) => (shouldKill(name) && child.kill('SIGKILL') ? result : undefined);
     relay.onRequest = (request) => (/^(GET|HEAD)/.test(request) ? undefined : step(request));
     const watchers = ['locks', 'index', 'snapshots'].map((name) =>
@@ -99,7 +99,7 @@ describe('An incremental backup that is killed', function () {
     }
 
     await cli.json(['prune', 'prod', '--yes']);
-    await cli.json(['resume', 'prod']);
+    await cli.json(['repair', 'prod', '--clean-up']);
 
     const backups = await site.withDependencies(({ backupFolder }) => backupFolder.list('prod'));
     const named = backups.map(({ manifest }) => manifest.incremental?.contents[0]?.snapshot);

@@ -41,7 +41,7 @@ describe('A bad link to Kubernetes', function () {
         'restore',
         backup,
         '--only',
-        `namespace:${NAME}`,
+        `namespace/${NAME}`,
         '--yes',
         '--no-safety-backup',
         '--conflict',

@@ -84,7 +84,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
       const status = await output('status', 'prod', '--verbose');
       assert.match(status, /match nothing: "\/typo"/);
       assert.match(status, /path\/choosing\/paths\/\*\.log +left out/);
-      assert.match(await output('inspect', backup.path), /LEFT OUT[^]*cache\/ \*\.log/);
+      assert.match(await output('show', backup.path, '--contents'), /LEFT OUT[^]*cache\/ \*\.log/);
     });
 
     it('keeps them when the claim is replaced, and saves all before', async () => {
@@ -205,7 +205,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
 
     it('is not green if one fails, and runs the second anyway', async () => {
       await annotate(PAUSE, 'echo no such table >&2; exit 8');
-      const said = await output('create', 'prod');
+      const said = await output('backup', 'prod');
       assert.match(said, /: no such table/);
       assert.doesNotMatch(said, /no longer has/);
       await annotate(`${PAUSE}; exit 7`, `${GO}; exit 8`);
@@ -220,7 +220,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
     for (const signal of ['SIGINT', 'SIGKILL'] as const)
       it(`runs the second after ${signal}`, async () => {
         await annotate(PAUSE, GO);
-        const { child, result } = site.cli.start(['create', 'prod'], { env: env() });
+        const { child, result } = site.cli.start(['backup', 'prod'], { env: env() });
         let seen: string | undefined;
         relay.before = async ({ search }) => {
           if (!decodeURIComponent(search).includes('touch+/tmp/paused')) return;
@@ -246,7 +246,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
     async function signalAtStop(signal: NodeJS.Signals) {
       const earlier = relay.requests.length;
       const isScaling = (request: string) => /^(PATCH|PUT) .*\/deployments\/stop/.test(request);
-      const { child, result } = site.cli.start(['create', 'prod'], { env: env() });
+      const { child, result } = site.cli.start(['backup', 'prod'], { env: env() });
       const signalled = new Promise<void>((resolve) => {
         relay.before = async () => {
           if (!relay.requests.slice(earlier).some(isScaling)) return;
@@ -302,7 +302,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
       assert.match(status.out, NAMED);
       assert.equal(status.code, 4);
       assert.match(await output('diff', 'prod'), /deployments.apps\/stop is stopped/);
-      const listed = await output('clusters', '--timeout', '120');
+      const listed = await output('status', '--timeout', '120');
       assert.match(listed, NAMED);
       await output(...(/"cluster-backup (repair[^"]*)"/.exec(listed)?.[1]?.split(' ') ?? []));
       assert.equal(await replicas(), '1');
@@ -334,7 +334,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
           const lease = /stopped-until":"(\d+)\.(\w+)/;
           const [, until, id] = lease.exec(await replicas()) ?? assert.fail('No deadline is set.');
           await setLease(`${until}0.${id}`);
-          const listed = await onOther('clusters', '--timeout', '120');
+          const listed = await onOther('status', '--timeout', '120');
           const repair = /"cluster-backup (repair[^"]*)"/.exec(listed)?.[1]?.split(' ');
           assert.ok(repair, listed);
           await onOther(...repair);
@@ -365,7 +365,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
       const before = await pods();
       await kubectl('label', 'ns', NAME, `${LEVEL}=restricted`);
       const { code, err } = await site.cli
-        .run(['create', 'prod'], env())
+        .run(['backup', 'prod'], env())
         .finally(() => kubectl('label', 'ns', NAME, `${LEVEL}-`));
       assert.match(err, /Deployment choosing\/stop would not start again.*PodSecurity/);
       assert.doesNotMatch(err, /no longer has|Add it to/);
@@ -382,7 +382,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
       await cluster.create(workload);
       await untilReady(cluster, NAME, 'deploy/once');
       await choose('once', { stop: [`${NAME}/once`] });
-      const { code, err } = await site.cli.run(['create', 'prod'], env());
+      const { code, err } = await site.cli.run(['backup', 'prod'], env());
       await kubectl('delete', 'deploy/once');
       assert.match(/^Warning: .*/m.exec(err)?.[0] ?? err, /choosing\/once does not run again/);
       assert.equal(code, 4);

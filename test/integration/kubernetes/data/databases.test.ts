@@ -85,7 +85,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     const files = await cli('ls', backup, `${VOLUME}/own/`);
     assert.match(files, /PG_VERSION/);
     assert.doesNotMatch(files, /pg_wal/);
-    assert.match(await cli('inspect', backup), /data-db-0 .*database with its log/);
+    assert.match(await cli('show', backup, '--contents'), /data-db-0 .*database with its log/);
   });
 
   it('restores one database under another name, and keeps the others', async () => {
@@ -110,7 +110,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
 
   it('loads a copy of the namespace', async () => {
     await addDisk(cluster, 'bank');
-    const said = await restore('--only', 'namespace:bank', '--rename', 'namespace/bank=twin');
+    const said = await restore('--only', 'namespace/bank', '--rename', 'namespace/bank=twin');
     assert.match(said, /exit 0$/);
     assert.equal(await sql('SELECT count(*) FROM accounts', 'shop', 'twin'), '1000');
     await cluster.kubectl(['delete', 'ns', 'twin', '--wait=false']);
@@ -123,7 +123,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     const files = [from, cluster.kubeconfig, cluster.caFile, cluster.certFile, cluster.keyFile];
     // The sheet leaves it to its reader to copy the files to the disk.
     const copy = `cp -a data.*/${VOLUME}/*/own ${disk}`;
-    const sheet = (await site.cli.run(['sheet'])).out.replace(
+    const sheet = (await site.cli.run(['manage', 'sheet'])).out.replace(
       /^list=\$\(render /m,
       (line) => `${copy}\n${line}`,
     );
@@ -152,7 +152,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     const said = await cli('restore', id, '--only', DUMP, '--yes');
     assert.match(said, /did not load the dump.*--go-back/s);
     assert.match(await cluster.kubectl(['get', '-n', 'bank', 'sts/db']), /0\/0/);
-    assert.match(await cli('resume', 'prod', '--go-back', '--yes'), /exit 0$/);
+    assert.match(await cli('repair', 'prod', '--go-back', '--yes'), /exit 0$/);
     assert.equal(await sql('SELECT count(*) FROM checked'), '2');
   });
 

@@ -71,7 +71,7 @@ describe('The helper pod under policies and storage drivers @repeatable', functi
     return site.backUp();
   };
   const replacing = (claim: string) =>
-    ({ ...only(`volume:${NAME}/${claim}`), conflict: 'replace' }) as const;
+    ({ ...only(`volume/${NAME}/${claim}`), conflict: 'replace' }) as const;
   const addUser = async (claim: string) => {
     const user = userOf(NAME, claim);
     Object.assign(user.spec.template.spec, { securityContext: { runAsUser: 999 } });

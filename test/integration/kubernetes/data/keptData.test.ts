@@ -60,7 +60,7 @@ describe('A Kubernetes restore keeps the files @repeatable', () => {
   it('of a released volume that its claim gets back', async () => {
     await deleteAndWait(cluster, CLAIM);
     await inPhase(cluster, `/api/v1/persistentvolumes/${basename(disk)}`, 'Released');
-    const { changes } = await restore(site, backup, only(`namespace:${NAME}`));
+    const { changes } = await restore(site, backup, only(`namespace/${NAME}`));
     assert.match(changes?.find(({ id }) => id === VOLUME)?.warning ?? '', /already has files/);
     await inPhase(cluster, CLAIM, 'Bound');
   });

@@ -93,7 +93,7 @@ describe('A backup of Kubernetes claims that is killed', function () {
   async function killAt(step: string): Promise<void> {
     await inFolder(disk, 'head -c 1M /dev/urandom > changing');
     const known = new Set(await readdir(repository, { recursive: true }));
-    const { child, result } = site.cli.start(['create', 'prod'], { env: env() });
+    const { child, result } = site.cli.start(['backup', 'prod'], { env: env() });
     const seen: string[] = [];
     const reach = (kind: string) => {
       seen.push(kind);
@@ -134,7 +134,7 @@ describe('A backup of Kubernetes claims that is killed', function () {
 
   it('at any step loses no earlier backup, and the next run leaves no Job, pod or lock', async () => {
     for (const [at, step] of pickScenarios(STEPS).entries()) {
-      if (at > 0) await site.cli.json(['resume', 'prod'], env());
+      if (at > 0) await site.cli.json(['repair', 'prod', '--clean-up'], env());
       assert.equal(await kubectl('get jobs -o name'), '', `before ${step}`);
       await killAt(step);
     }

@@ -91,7 +91,7 @@ describe('A restore of Kubernetes volumes that is killed', function () {
         'restore',
         id,
         '--only',
-        `namespace:${name}`,
+        `namespace/${name}`,
         '--yes',
         '--no-safety-backup',
         '--conflict',
@@ -150,7 +150,7 @@ describe('A restore of Kubernetes volumes that is killed', function () {
           await assertNoEarlyStart(when);
         }
         const finished = await site.cli.run(
-          ['resume', 'prod', '--finish', '--yes', '--no-safety-backup'],
+          ['repair', 'prod', '--finish', '--yes', '--no-safety-backup'],
           env,
         );
         assert.equal(finished.code, 0, `${when}: ${finished.out}${finished.err}`);
@@ -219,7 +219,7 @@ describe('A restore of Kubernetes volumes that is killed', function () {
     const env = { PATH: process.env['PATH'] ?? '' };
     const finish = ['repair', 'prod', '--finish', '--yes'];
     const runs = [
-      { args: ['restore', id, '--only', `namespace:${name}`, '--yes'], killedAt: 'claims' },
+      { args: ['restore', id, '--only', `namespace/${name}`, '--yes'], killedAt: 'claims' },
       // By then, the claim exists.
       { args: finish, killedAt: '/exec' },
     ];

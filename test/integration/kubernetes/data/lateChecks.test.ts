@@ -30,7 +30,7 @@ const url = urlsIn(NAME);
 const WEB = url('deployments.apps/web');
 const AUTOSCALER = `/apis/autoscaling/v2/namespaces/${NAME}/horizontalpodautoscalers/web`;
 const EXCLUSIVE = { accessModes: ['ReadWriteOncePod'] };
-const REPLACE = { ...only(`volume:${NAME}`), conflict: 'replace' } as const;
+const REPLACE = { ...only(`volume/${NAME}`), conflict: 'replace' } as const;
 const FILL_UP = 'mkdir lost+found; head -c 3M /dev/zero > lost+found/rest';
 
 describe('Claims that a plan cannot mount, restored with the roles of the manual, @repeatable', () => {
@@ -47,7 +47,7 @@ describe('Claims that a plan cannot mount, restored with the roles of the manual
   const on = (folder: string, script: string) =>
     run('nsenter', ['-m', '-t', String(cluster.node.pid), 'sh', '-ec', `cd ${folder}; ${script}`]);
   const replicas = async () => valueAt(await cluster.get(WEB), 'spec', 'replicas');
-  const resume = (machine: string, ...args: string[]) => runOn(machine, 'resume', 'prod', ...args);
+  const resume = (machine: string, ...args: string[]) => runOn(machine, 'repair', 'prod', '--clean-up', ...args);
   const runOn = (machine: string, ...args: string[]) =>
     site.cli.run(args, {
       PATH: process.env['PATH'] ?? '',
@@ -115,7 +115,7 @@ describe('Claims that a plan cannot mount, restored with the roles of the manual
   it('are replaced after a safety backup if they fit', async () => {
     await on(disk, 'rm -r lost+found');
     await untilReady(cluster, NAME, 'deploy/web');
-    const choices = { ...REPLACE, ...only(`volume:${NAME}/web`) };
+    const choices = { ...REPLACE, ...only(`volume/${NAME}/web`) };
     await carryOut(site, backup, await planRestore(site, backup, choices, true));
     assert.equal(await on(disk, 'cksum *'), saved);
     assert.equal(await replicas(), 1);
@@ -164,7 +164,7 @@ describe('Claims that a plan cannot mount, restored with the roles of the manual
     };
     // The backup folder has the spare of a user who may not write to kube-system.
     await deleteNamespace();
-    const line = `restore prod --only namespace:${NAME} --except volume/${NAME}/logs --yes`;
+    const line = `restore prod --only namespace/${NAME} --except volume/${NAME}/logs --yes`;
     const elsewhere = await runOn('other', ...line.split(' '));
     assert.equal((await cluster.request('GET', WEB)).status, 404);
     assert.match(elsewhere.err, /Half restored: volume\/late-checks\/web/);

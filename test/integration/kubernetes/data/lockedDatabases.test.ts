@@ -48,7 +48,7 @@ const HOLD_LOCK = `printf '%s\\n' '#!/bin/sh' 'case $* in *call=session*) ;; *) 
 async function killUnderLock(site: KubernetesSite, inPod: (script: string) => Promise<string>) {
   await inPod(HOLD_LOCK);
   const env = { PATH: process.env['PATH'] ?? '' };
-  const { child, result } = site.cli.start(['create', 'prod'], { env });
+  const { child, result } = site.cli.start(['backup', 'prod'], { env });
   try {
     await inPod(`timeout 60 sh -c 'until grep -qs ^locked /tmp/session; do sleep 0.2; done'`);
   } finally {
@@ -100,7 +100,7 @@ describe('A busy database in a Kubernetes pod @repeatable', function () {
         await inPod(`(${writer}) >/dev/null 2>&1 &`);
         const committed = Number(await inPod(`${count} | grep -v '^[01]$'`));
         if (name === 'etcd') {
-          const { out } = await site.cli.run(['create', 'prod', '--json'], {
+          const { out } = await site.cli.run(['backup', 'prod', '--json'], {
             PATH: process.env['PATH'] ?? '',
           });
           assert.match(out, /"cause": "rewritten"/);

@@ -101,7 +101,7 @@ describe('A Kubernetes cluster that is lost with its disks @repeatable', functio
     const files = await filesIn(oldDisk);
     const committed = await countRows();
 
-    await cli('create', 'prod');
+    await cli('backup', 'prod');
     const dump = await cli('cat', 'prod', 'dump/shop/db-0/postgres');
     const dumped = dump.match(/^\d+\t\w{32}$/gm) ?? [];
     assert.ok(committed <= dumped.length && dumped.length < (await countRows()));

@@ -29,7 +29,7 @@ import { deleteAndWait } from '../support/restoring';
 
 const NAMESPACE = 'lost-machine';
 const WITH_PASSPHRASE = ['--passphrase-env', 'PASSPHRASE', '--yes'];
-const REPLACE = ['--only', `volume:${NAMESPACE}/web`, '--conflict', 'replace'];
+const REPLACE = ['--only', `volume/${NAMESPACE}/web`, '--conflict', 'replace'];
 
 /** The pods have no route to the bucket, so all data has to pass through the new machine. */
 describe('Kubernetes volumes after the loss of the machine with the backups @repeatable', function () {
@@ -101,7 +101,7 @@ describe('Kubernetes volumes after the loss of the machine with the backups @rep
     saved = await filesIn(oldDisk);
     const old = machine('old', minio.env);
     await old.configure({ prod: entryWith(location, nas(), join(folder, 'usb')) });
-    backup = outputSchemas.create.parse(await old.json(['create', 'prod'])).backup.manifest;
+    backup = outputSchemas.create.parse(await old.json(['backup', 'prod'])).backup.manifest;
 
     await rm(old.folder, { recursive: true });
     await deleteAndWait(cluster, `/api/v1/namespaces/${NAMESPACE}`);
@@ -143,7 +143,7 @@ describe('Kubernetes volumes after the loss of the machine with the backups @rep
   it('are replaced from a folder, if the repository or all of the backup folder is gone', async () => {
     const at = machine('folder');
     await at.configure({ prod: entryWith(join(folder, 'usb')) });
-    await succeed(at, 'create', 'prod');
+    await succeed(at, 'backup', 'prod');
     await changeFiles();
     await inFolder(at.backupFolder, 'rm -r prod/restic/*/passwords');
     const plan = await succeed(at, 'restore', 'prod', ...REPLACE, '--dry-run');
@@ -177,7 +177,7 @@ describe('Kubernetes volumes after the loss of the machine with the backups @rep
       const [safety] = outputSchemas.list.parse(await at.json(['list'])).backups;
       assert.equal(safety?.manifest.encryption.kind, 'passphrase');
 
-      await succeed(at, 'resume', 'prod', '--finish', ...WITH_PASSPHRASE);
+      await succeed(at, 'repair', 'prod', '--finish', ...WITH_PASSPHRASE);
       assert.equal(await filesIn(disk), saved);
       await untilReady(cluster, NAMESPACE, 'deploy/web');
       await succeed(at, 'restore', safety.manifest.id, ...REPLACE, ...WITH_PASSPHRASE);

@@ -109,7 +109,7 @@ describe('A stand-in for a pod of CloudNativePG @repeatable', function () {
       await stop();
       await start();
       assert.match(
-        await succeed(`rehearse ${(await site.backUp()).manifest.id}`),
+        await succeed(`verify ${(await site.backUp()).manifest.id} --restore`),
         /started from .* 700 rows/,
       );
     } finally {

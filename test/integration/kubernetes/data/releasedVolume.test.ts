@@ -72,9 +72,9 @@ describe('A released volume that was made by hand, @repeatable', () => {
     };
     const found = [
       await resultOf(withVolume, only(`cluster/persistentvolumes/${volume}`)),
-      await resultOf(withVolume, { ...only(`namespace:${NAME}`), conflict: 'replace' }),
+      await resultOf(withVolume, { ...only(`namespace/${NAME}`), conflict: 'replace' }),
       // Like a safety backup, it lacks the volume's object.
-      await resultOf(backup, { ...only(`volume:${NAME}`), conflict: 'replace' }),
+      await resultOf(backup, { ...only(`volume/${NAME}`), conflict: 'replace' }),
     ];
     await deleteAndWait(cluster, CLAIM);
     assert.deepEqual(found, ['halfRestored', 'update', 'update']);
@@ -84,7 +84,7 @@ describe('A released volume that was made by hand, @repeatable', () => {
     await cluster.create(claimOf(NAME, 'web', NAME));
     const free = `/api/v1/persistentvolumes/${basename(await addDisk(cluster, NAME))}`;
     await inPhase(cluster, free, 'Available');
-    const plan = await planRestore(site, withVolume, only(`namespace:${NAME}`));
+    const plan = await planRestore(site, withVolume, only(`namespace/${NAME}`));
     await deleteAndWait(cluster, free);
     assert.equal(actionsOf(plan)[`cluster/persistentvolumes/${volume}`], undefined);
   });
@@ -92,7 +92,7 @@ describe('A released volume that was made by hand, @repeatable', () => {
   it('is filled for that claim otherwise', async () => {
     await inFolder(disk, 'rm table');
     await cluster.create(userOf(NAME, 'web'));
-    await restore(site, backup, only(`volume:${NAME}`));
+    await restore(site, backup, only(`volume/${NAME}`));
     await untilReady(cluster, NAME, 'deploy/web');
     assert.equal(await inFolder(disk, 'cat table'), 'saved\n');
   });

@@ -39,7 +39,7 @@ const url = urlsIn(NAME);
 const WEB = url('deployments.apps/web');
 const REPORT = url('cronjobs.batch/report');
 const CLAIM = url('persistentvolumeclaims/web');
-const REPLACE_ALL = { ...only(`namespace:${NAME}`), conflict: 'replace' } as const;
+const REPLACE_ALL = { ...only(`namespace/${NAME}`), conflict: 'replace' } as const;
 const tables = (name: string) => `for i in 1 2 3; do head -c 4M /dev/urandom > ${name}$i; done`;
 
 describe('Replacing the files of a claim, as the administrator of its namespace, @repeatable', () => {
@@ -142,7 +142,7 @@ describe('Replacing the files of a claim, as the administrator of its namespace,
       message: /Half restored: volume\/replacing\/web\. Kept stopped: Deployment replacing\/web/,
       next: /"cluster-backup repair prod --finish"/,
     });
-    assert.equal((await onOtherMachine('resume', 'prod')).code, 0);
+    assert.equal((await onOtherMachine('repair', 'prod', '--clean-up')).code, 0);
     assert.deepEqual([await replicas(), await isSuspended()], [0, true]);
   });
 

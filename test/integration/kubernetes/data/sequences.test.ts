@@ -101,7 +101,7 @@ describeSequences('Kubernetes', async () => {
     definition: kubernetes,
     node: cluster.node,
     disks: [disk],
-    selector: 'namespace:app',
+    selector: 'namespace/app',
     changingRequests: 30,
     folderOf: (place) => join(disk, place),
     idsOf: (place) => [`volume/app/${place}`],

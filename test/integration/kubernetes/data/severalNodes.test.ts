@@ -105,7 +105,7 @@ describe('Claims in a cluster with three nodes @repeatable', function () {
       const lost = ['db-0', 'db-1', 'db-2'].filter((pod) => !onFirst.includes(pod));
       await kubectl('delete sts -n set db --cascade=foreground');
       await kubectl(`delete pvc -n set ${lost.map((pod) => `files-${pod}`).join(' ')}`);
-      await restore(site, backup, { ...only('namespace:set'), answers: { storageClass: 'local' } });
+      await restore(site, backup, { ...only('namespace/set'), answers: { storageClass: 'local' } });
       await assertRunning('set');
     });
   });
@@ -140,7 +140,7 @@ describe('Claims in a cluster with three nodes @repeatable', function () {
 
   describe('with a hostPath that names no node', () => {
     let backup: SiteBackup;
-    const replacing = { ...only('volume:host/web'), conflict: 'replace' } as const;
+    const replacing = { ...only('volume/host/web'), conflict: 'replace' } as const;
     const files = () => Promise.all(NODES.map((node) => onNode(node, 'cat web/*')));
 
     before(async () => {
@@ -191,7 +191,7 @@ describe('Claims in a cluster with three nodes @repeatable', function () {
 
     it('are reported if their pod comes up on another node', async () => {
       const { changes } = await restore(site, backup, {
-        ...only('namespace:host'),
+        ...only('namespace/host'),
         conflict: 'replace',
       });
       assert.match(JSON.stringify(changes), /"problem":"The pod web-\S+ runs on node[12] without/);

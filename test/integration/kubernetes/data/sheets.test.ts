@@ -66,7 +66,7 @@ describe('What is shown and printed for a Kubernetes backup with data @repeatabl
   });
 
   it('lists volumes and dumps', async () => {
-    const text = await output('inspect', later);
+    const text = await output('show', later, '--contents');
     assert.match(text, /File verified/);
     assert.match(text, /paper\/web .*MB .*read while in use/);
     assert.match(text, /paper\/web\/\S+ +7 B/);
@@ -90,11 +90,11 @@ describe('What is shown and printed for a Kubernetes backup with data @repeatabl
   });
 
   it('restores the claim in a rehearsal, and names the dump that it has not loaded', async () => {
-    assert.match(await output('rehearse', later), /\b1 volume.*Not\s+loaded,.*dump\/paper/s);
+    assert.match(await output('verify', later, '--restore'), /\b1 volume.*Not\s+loaded,.*dump\/paper/s);
   });
 
   it('gets the data out with the recovery sheet, which asks before workloads start', async () => {
-    const { out: sheet } = await site.cli.run(['sheet']);
+    const { out: sheet } = await site.cli.run(['manage', 'sheet']);
     const from = site.cli.backupFolder;
     const files = [from, cluster.kubeconfig, cluster.caFile, cluster.certFile, cluster.keyFile];
     const follow = async (...answers: string[]) =>

@@ -64,7 +64,7 @@ describe('Busy SQLite files in a Kubernetes pod @repeatable', function () {
   });
 
   it('are listed as dumped', async () => {
-    assert.match(await cli('databases', 'prod'), /SQLite .*dump .*volume\/notes\/app/);
+    assert.match(await cli('manage', 'databases', 'prod'), /SQLite .*dump .*volume\/notes\/app/);
     // `ls` fails if the writer's journal vanishes while it lists the folder.
     const files = await inPod('sh', '-c', 'echo /files/* /files/.*');
     assert.doesNotMatch(files, /cluster-backup/);

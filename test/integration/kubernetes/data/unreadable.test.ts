@@ -99,7 +99,7 @@ describe('A Kubernetes backup that cannot read all data @repeatable', function (
       incremental: true,
       claims: { resources, parallel: 1 },
     });
-    created = await cli('create', 'prod');
+    created = await cli('backup', 'prod');
     const [made] = await site.withDependencies(({ backupFolder }) => backupFolder.list('prod'));
     assert.ok(made, created.err);
     const { backupFolder } = site.cluster;
@@ -165,7 +165,7 @@ describe('A Kubernetes backup that cannot read all data @repeatable', function (
   it('restores into a restricted namespace as the user of the claim', async () => {
     const copy = await addDisk(cluster, 'un-copy');
     await restore(site, backup, {
-      ...only(`namespace:${STRICT}`),
+      ...only(`namespace/${STRICT}`),
       except: [`namespace/${STRICT}/persistentvolumeclaims/foreign`],
       rename: { [`namespace/${STRICT}`]: 'un-copy' },
       answers: { storageClass: 'un-copy' },

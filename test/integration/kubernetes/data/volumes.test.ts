@@ -101,7 +101,7 @@ describe('The data of a Kubernetes claim @repeatable', () => {
   });
 
   it('can be selected with an exception for a dump that is not selected', async () => {
-    const choices = ['--only', 'volume:files/web', '--except', 'dump/files/web/dump'];
+    const choices = ['--only', 'volume/files/web', '--except', 'dump/files/web/dump'];
     const said = await output('restore', backup.manifest.id, ...choices, '--dry-run', '--verbose');
     assert.match(said, /The claim exists/);
     assert.doesNotMatch(said, /does not contain/);
@@ -129,7 +129,7 @@ describe('The data of a Kubernetes claim @repeatable', () => {
   it('fills a copy with another storage class before its workload starts, and loads the dump', async () => {
     const copy = await addDisk(cluster, 'files-other');
     await restore(site, backup, {
-      ...only('namespace:files', 'dump:files'),
+      ...only('namespace/files', 'dump/files'),
       rename: { 'namespace/files': 'files-copy' },
       answers: { storageClass: 'files-other' },
     });

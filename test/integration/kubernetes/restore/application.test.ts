@@ -30,7 +30,7 @@ import {
 import { hasCondition, itemsAt, ownerUidsOf, patch } from './support/workloads';
 import { MARK } from '../../../../src/systems/kubernetes/objects/marks';
 
-const choices = only(`namespace:${NAMESPACE}`);
+const choices = only(`namespace/${NAMESPACE}`);
 const PREFIX = `namespace/${NAMESPACE}/`;
 
 interface Target {

@@ -61,7 +61,7 @@ describe('Restoring Kubernetes objects on the command line @repeatable', () => {
   it('replaces what differs in a release, and lists the differences', async () => {
     await cluster.request('PATCH', `${MAPS}/settings`, { data: { colour: 'green' } });
     const { code, out, err } = await run(
-      '--only release:chosen/store --conflict replace --verbose',
+      '--only release/chosen/store --conflict replace --verbose',
     );
     assert.equal(code, 0, err);
     assert.match(out, /data.colour: "green" now, "blue" in the backup/);
@@ -91,7 +91,7 @@ describe('Restoring Kubernetes objects on the command line @repeatable', () => {
 
   it('restores a namespace under another name, except for a folder', async () => {
     const { code, out, err } = await run(
-      '--only namespace:chosen --except namespace/chosen/configmaps --rename namespace/chosen=chosen-copy --verbose',
+      '--only namespace/chosen --except namespace/chosen/configmaps --rename namespace/chosen=chosen-copy --verbose',
     );
     assert.equal(code, 0, err);
     assert.match(out, /done: namespace\/chosen-copy\/secrets\/login/);
@@ -102,7 +102,7 @@ describe('Restoring Kubernetes objects on the command line @repeatable', () => {
   });
 
   it('writes nothing if a selector is mistyped', async () => {
-    const { err } = await run('--only namespace:chosen --only release:chosen/stor');
+    const { err } = await run('--only namespace/chosen --only release/chosen/stor');
     assert.match(err, /does not contain "release\/chosen\/stor"/);
     assert.equal(await statusOf(`${MAPS}/other`), 404);
   });
@@ -113,7 +113,7 @@ describe('Restoring Kubernetes objects on the command line @repeatable', () => {
     bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
     const file = join(site.folder, 'flipped.k8s.tar.gz.gpg');
     await writeFile(file, bytes);
-    const { code, err } = await run('--only namespace:chosen --passphrase-env PASS', file);
+    const { code, err } = await run('--only namespace/chosen --passphrase-env PASS', file);
     assert.notEqual(code, 0);
     assert.match(err, /damaged/);
     assert.equal(await statusOf(`${MAPS}/other`), 404);

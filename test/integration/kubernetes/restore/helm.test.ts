@@ -27,7 +27,7 @@ describe('Restoring a Helm release that has changed since the backup', function 
   const upgrade = (value: string, ...rest: string[]) =>
     helm('upgrade', '--install', 'app', chart, '--set', `value=${value}`, ...rest);
   const deployed = async () => (await helm('history', 'app')).match(/^\d+(?=\s.*deployed)/gm);
-  const whole = () => ({ ...only(`release:${namespace}/app`), conflict: 'replace' as const });
+  const whole = () => ({ ...only(`release/${namespace}/app`), conflict: 'replace' as const });
 
   beforeEach(async () => {
     cluster = await sharedKubernetes();

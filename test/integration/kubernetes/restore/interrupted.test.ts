@@ -47,7 +47,7 @@ const JOB = url('jobs.batch/migrate');
 const CRON_JOB = url('cronjobs.batch/daily');
 const WEB = url('deployments.apps/web');
 const ALL = [VOLUME, CLAIM, QUEUE, OWNED, JOB, CRON_JOB, WEB, url('serviceaccounts/default')];
-const chosen = only(`namespace:${NAME}`);
+const chosen = only(`namespace/${NAME}`);
 
 describe('A Kubernetes restore that is killed', function () {
   this.timeout(1_800_000);
@@ -180,7 +180,7 @@ describe('A Kubernetes restore that is killed', function () {
     tryCuts({
       writes: 19,
       choices: {
-        ...only(`namespace:${NAME}`, `cluster/persistentvolumes/${NAME}`),
+        ...only(`namespace/${NAME}`, `cluster/persistentvolumes/${NAME}`),
         conflict: 'replace',
       },
       async damage() {
@@ -192,7 +192,7 @@ describe('A Kubernetes restore that is killed', function () {
     }));
 
   it('is completed by the next, which replaces only what was edited meanwhile', async () => {
-    const all = only(`namespace:${NAME}`, `cluster/persistentvolumes/${NAME}`);
+    const all = only(`namespace/${NAME}`, `cluster/persistentvolumes/${NAME}`);
     const choices: RestoreChoices = { ...all, conflict: 'replace' };
     const edit = { metadata: { labels: { changed: 'yes' } } };
     const countReplaced = async () =>

@@ -263,7 +263,7 @@ describe('A restore of a cluster with its operators @repeatable', () => {
       'prod',
       '--yes',
       '--only',
-      'namespace:runs-strict',
+      'namespace/runs-strict',
     ]);
     assert.equal(again.code, 4, again.out + again.err);
     assert.match(again.out, /2 objects are not working/);
@@ -338,7 +338,7 @@ describe('A restore of a cluster with its operators @repeatable', () => {
     await k('delete priorityclass ranks-changed ranks-lost');
     await cluster.create(classOf('ranks-changed', 2));
 
-    const { changes } = await restore(site, backup, only('namespace:ranks'));
+    const { changes } = await restore(site, backup, only('namespace/ranks'));
 
     assert.deepEqual(findingsOf(changes), []);
     assert.equal(await k('get pods -n ranks -o jsonpath={..priority}'), '2 5');

@@ -100,7 +100,7 @@ describe('Being ready to restore a whole Kubernetes cluster @repeatable', functi
       dirname(await ensureEtcd()),
       process.env['PATH'],
     ].join(':');
-    return site.cli.start(['rehearse', manifest.id, '--json'], { env: { PATH, TMPDIR: temp } });
+    return site.cli.start(['verify', manifest.id, '--restore', '--json'], { env: { PATH, TMPDIR: temp } });
   }
 
   async function rehearse(backup: SiteBackup, version?: KubernetesVersion) {
@@ -203,14 +203,14 @@ describe('Being ready to restore a whole Kubernetes cluster @repeatable', functi
   }
 
   it('says how to get the programs, also in doctor', async () => {
-    for (const args of [['rehearse', backups.whole.manifest.id], ['doctor']]) {
+    for (const args of [['verify', backups.whole.manifest.id, '--restore'], ['status', '--deep']]) {
       const { out, err } = await site.cli.run(args, { PATH: temp });
       assert.match(out + err, /A rehearsal needs kube-apiserver.*kubernetes\.io\/releases/s);
     }
   });
 
   it('restores one namespace, and then all, with the commands of the recovery sheet', async () => {
-    const { out: sheet } = await site.cli.run(['sheet']);
+    const { out: sheet } = await site.cli.run(['manage', 'sheet']);
     const { backupFolder } = site.cli;
     const target = await startKubernetes();
     const follow = async (namespace: string) => {

@@ -81,7 +81,7 @@ describe('The safety backup of a Kubernetes restore @repeatable', () => {
     const plan = await planRestore(
       site,
       backup,
-      { rename: { 'namespace:safety': 'safety-gone' } },
+      { rename: { 'namespace/safety': 'safety-gone' } },
       true,
     );
     const revert = revertOf(plan, await carryOut(site, backup, plan), kubernetesCapabilities);
@@ -117,7 +117,7 @@ describe('The safety backup of a Kubernetes restore @repeatable', () => {
 
   it('works in an empty cluster, but only with a plan for that cluster', async () => {
     const choices = {
-      ...only('release:safety/store'),
+      ...only('release/safety/store'),
       rename: { 'namespace/safety': 'safety-new' },
     };
     const planForOld = await planRestore(site, backup, choices, true);

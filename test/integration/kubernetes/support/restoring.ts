@@ -13,7 +13,7 @@ export interface Source {
 
 const PATIENT = { timeoutMs: 300_000, everyMs: 200 };
 
-/** `only('namespace:shop')`. */
+/** `only('namespace/shop')`. */
 export const only = (...selectors: string[]) => ({
   only: selectors.flatMap((text) => parseSelector(text) ?? []),
 });

@@ -104,7 +104,7 @@ describe('The examples of databases in the documentation @repeatable', function 
     }
     at = new CliWorkspace(join(folder.path, 'work'));
     await at.configure({ prod: { system: 'swarm', host: engine.host } });
-    const made = await at.json(['create', 'prod', '--no-part', 'volumes']);
+    const made = await at.json(['backup', 'prod', '--no-part', 'volumes']);
     ({ id } = outputSchemas.create.parse(made).backup.manifest);
     for (const { service, lose } of Object.values(ALL)) await inService(service, lose);
   });

@@ -154,7 +154,7 @@ describe('Docker Swarm: databases that are written to during a consistent backup
       for (let round = 1; round <= many; round++) {
         await writer.waitForRows(20);
         const begun = Date.now();
-        const create = ['create', 'prod', '--mode', 'consistent', '--only', `volume:${volume}`];
+        const create = ['backup', 'prod', '--mode', 'consistent', '--only', `volume/${volume}`];
         const { manifest } = outputSchemas.create.parse(await at.json(create)).backup;
         assert.deepEqual(await tasksOf(name), tasks, 'no task ended');
         const pause = (await pausesOf(engine, container, begun)).at(-1);
@@ -171,7 +171,7 @@ describe('Docker Swarm: databases that are written to during a consistent backup
           '--to',
           'prod',
           '--only',
-          `volume:${volume}`,
+          `volume/${volume}`,
           '--yes',
           '--conflict',
           'rename',

@@ -72,7 +72,7 @@ describe('The values of secrets, dumps and images @repeatable', function () {
   });
 
   it('are refused without encryption, with the command that turns it on', async () => {
-    const refused = await run('create', 'prod', '--part', 'secrets');
+    const refused = await run('backup', 'prod', '--part', 'secrets');
     assert.equal(refused.code, 3, refused.err);
     assert.match(refused.err, /core\.needsEncryption/);
     const [, command = ''] = /cluster-backup (manage passphrase [^"]*)/.exec(refused.err) ?? [];
@@ -83,7 +83,7 @@ describe('The values of secrets, dumps and images @repeatable', function () {
   });
 
   it('are read in running tasks; what can’t be read is named', async () => {
-    const made = await run('create', 'prod', '--part', 'secrets', '--part', 'images', '--json');
+    const made = await run('backup', 'prod', '--part', 'secrets', '--part', 'images', '--json');
     // The broken dump.
     assert.equal(made.code, 4, made.err);
     const { manifest } = outputSchemas.create.parse(JSON.parse(made.out)).backup;
@@ -128,7 +128,7 @@ describe('The values of secrets, dumps and images @repeatable', function () {
   });
 
   it('are offered if the volume is not in the backup: the printed command loads the dump', async () => {
-    const made = await run('create', 'prod', '--no-part', 'volumes', '--json');
+    const made = await run('backup', 'prod', '--no-part', 'volumes', '--json');
     const { manifest } = outputSchemas.create.parse(JSON.parse(made.out)).backup;
     const restored = await run(
       'restore',

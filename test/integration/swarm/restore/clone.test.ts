@@ -116,7 +116,7 @@ describe('Docker Swarm: a clone of a stack @repeatable', function () {
       encryption: { passphrase: { env: 'PASSPHRASE' } },
     }));
     await cli.configure({ prod, other });
-    const made = await cli.json(['create', 'prod', '--no-part', 'images']);
+    const made = await cli.json(['backup', 'prod', '--no-part', 'images']);
     backup = outputSchemas.create.parse(made).backup.manifest.id;
   });
   after(() => Promise.all(swarms.map((swarm) => swarm.stop())));

@@ -85,7 +85,7 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
       );
     for (const engine of [lost, spare]) await agentOn(engine);
     await connect(lost, spare);
-    const { id, inventory } = outputSchemas.create.parse(await cli.json(['create', 'prod'])).backup
+    const { id, inventory } = outputSchemas.create.parse(await cli.json(['backup', 'prod'])).backup
       .manifest;
     const savedShares = Object.keys(inventory?.stored ?? {}).filter((place) =>
       /media|uploads/.test(place),
@@ -177,7 +177,7 @@ describe('Docker Swarm: a restore after a worker is lost @repeatable', function 
 
     // Another node reads the share now, and it stays one place.
     await manager.docker('node', 'rm', '--force', lost.hostname);
-    const later = outputSchemas.create.parse(await cli.json(['create', 'prod'])).backup.manifest.id;
+    const later = outputSchemas.create.parse(await cli.json(['backup', 'prod'])).backup.manifest.id;
     const printed = async (...args: string[]) => (await cli.run(args)).out;
     for (const place of [
       `volume/${spare.hostname}/media`,

@@ -34,7 +34,7 @@ describe('Docker Swarm: random swarms, backed up and restored to an empty one', 
           to: { system: 'swarm', host: target.host, secretValues: false, ...encryption },
         });
         const before = await readSwarmState(source);
-        const { id } = outputSchemas.create.parse(await at.json(['create', 'from'])).backup
+        const { id } = outputSchemas.create.parse(await at.json(['backup', 'from'])).backup
           .manifest;
         const args = [
           'restore',

@@ -75,7 +75,7 @@ describe('Docker Swarm: replicas and folders on two nodes @repeatable', function
       await inVolume(engine, 'other', 'echo other > file');
     }
     direct = await workspace('direct');
-    backupId = outputSchemas.create.parse(await direct.json(['create', 'prod'])).backup.manifest.id;
+    backupId = outputSchemas.create.parse(await direct.json(['backup', 'prod'])).backup.manifest.id;
   });
   after(() => swarm.stop());
 
@@ -145,7 +145,7 @@ describe('Docker Swarm: replicas and folders on two nodes @repeatable', function
     await manager.docker('service', 'scale', '--detach', 'gap=1');
     await inVolume(worker, 'gap-1', 'mv broken file');
     const cli = await workspace('gap');
-    const { id } = outputSchemas.create.parse(await cli.json(['create', 'prod'])).backup.manifest;
+    const { id } = outputSchemas.create.parse(await cli.json(['backup', 'prod'])).backup.manifest;
     await manager.docker('service', 'rm', 'gap');
     const restored = await run(cli, `restore ${id} --to prod --only service/gap --yes`, 4);
     assert.match(restored, /A task mounts gap-1 .* no task mounts the restored gap-2/);
@@ -171,7 +171,7 @@ describe('Docker Swarm: replicas and folders on two nodes @repeatable', function
       engines: [{ host: worker.host }],
       folders: { include: [path] },
     });
-    const { id } = outputSchemas.create.parse(await cli.json(['create', 'prod'])).backup.manifest;
+    const { id } = outputSchemas.create.parse(await cli.json(['backup', 'prod'])).backup.manifest;
     await manager.docker(
       'service',
       'update',

@@ -148,7 +148,7 @@ describe('A complete stack, from one encrypted file and a registry @repeatable',
     const temporary = join(work, 'tmp');
     await mkdir(temporary, { recursive: true });
     const watch = new ExposureWatch(HIDDEN, work, join(folder.path, `${name}-kept`), [
-      'create',
+      'backup',
       'restore',
     ]);
     const env = { TMPDIR: temporary, CLUSTER_BACKUP_SECRET_BACKUPS: PASSPHRASE };
@@ -161,7 +161,7 @@ describe('A complete stack, from one encrypted file and a registry @repeatable',
         encryption: { passphrase: { secret: 'backups' } },
       },
     });
-    const create = ['create', 'prod', '--part', 'secrets', '--mode', 'consistent', '--json'];
+    const create = ['backup', 'prod', '--part', 'secrets', '--mode', 'consistent', '--json'];
     const made = await at.run(create);
     assert.equal(made.code, 0, made.err + made.out);
     const { path } = outputSchemas.create.parse(JSON.parse(made.out)).backup;
@@ -197,7 +197,7 @@ describe('A complete stack, from one encrypted file and a registry @repeatable',
 
     assert.deepEqual(await watch.stop(), [], 'no file has a value');
     assert.deepEqual([...watch.inArguments], [], 'no program has a value in its arguments');
-    assert.deepEqual([...watch.seen].sort(), ['create', 'restore']);
+    assert.deepEqual([...watch.seen].sort(), ['backup', 'restore']);
     for (const form of encodingsOf(HIDDEN))
       assert.ok(!logs.join('\n').includes(form), 'no log has it');
     return target;

@@ -63,10 +63,10 @@ export class Product {
 
   /** Returns the verdicts for "prod" that follow from the records, without a look at the copies. */
   async recordedVerdicts(): Promise<Record<string, Shown>> {
-    const { clusters } = await this.json<ClustersDocument>('clusters', '--no-status');
-    const sheet = await this.succeed('sheet', 'prod');
+    const { clusters } = await this.json<ClustersDocument>('status', '--offline');
+    const sheet = await this.succeed('manage', 'sheet', 'prod');
     return statesAndBackups({
-      clusters: clusters.find(({ name }) => name === 'prod')?.verdict,
+      offline: clusters.find(({ name }) => name === 'prod')?.verdict,
       sheet: parseWords(/Verdict when this page was printed\W*(.*)/.exec(sheet)?.[1]),
       ...(await this.agentVerdicts()),
       ...(await this.editorVerdicts()),
@@ -76,10 +76,10 @@ export class Product {
   /** Returns the verdicts for "prod" of the commands that also look whether its copies still exist. */
   async liveVerdicts(): Promise<Record<string, Shown>> {
     const { clusters } = await this.json<ClustersDocument>('status', 'prod');
-    const { checks } = await this.json<{ checks: { verdict?: Shown }[] }>('doctor');
+    const { checks } = await this.json<{ checks: { verdict?: Shown }[] }>('status', '--deep');
     return statesAndBackups({
       status: clusters[0]?.verdict,
-      doctor: checks.find(({ verdict }) => verdict !== undefined)?.verdict,
+      deep: checks.find(({ verdict }) => verdict !== undefined)?.verdict,
     });
   }
 

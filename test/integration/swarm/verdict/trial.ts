@@ -43,7 +43,7 @@ export class Trial {
       this.withFile(this.present(), ({ manifest }) => this.change('verify', manifest.id)),
     pin: () => this.withFile(this.present(), (file) => this.togglePin(file)),
     're-encrypt': () => this.reencrypt(),
-    copy: () => this.change('copy', 'prod'),
+    copy: () => this.change('manage', 'copy', 'prod'),
     prune: () => this.change('prune', 'prod', '--yes'),
     delete: () => this.withFile(this.present(), (file) => this.delete(file)),
     'damage a file': () => this.withFile(this.present(), (file) => this.damage(file)),
@@ -146,8 +146,8 @@ export class Trial {
 
   private async backUp(kind: 'complete' | 'partial'): Promise<void> {
     const state = await this.newState(kind);
-    const only = kind === 'partial' ? ['--only', `config:state-${state.number}`] : [];
-    await this.guarded(() => this.product.succeed('create', 'prod', ...only), state);
+    const only = kind === 'partial' ? ['--only', `config/state-${state.number}`] : [];
+    await this.guarded(() => this.product.succeed('backup', 'prod', ...only), state);
   }
 
   private async restoreWithSafetyBackup(): Promise<unknown> {
@@ -163,7 +163,7 @@ export class Trial {
     });
     const encryption = isEncrypted && { encryption: { passphrase: { env: 'PASSPHRASE' } } };
     await other.configure({ prod: { system: 'swarm', host: this.engine.host, ...encryption } });
-    const out = await new Product(other).succeed('create', 'prod', '--json');
+    const out = await new Product(other).succeed('backup', 'prod', '--json');
     const { path } = (JSON.parse(out) as { backup: { path: string } }).backup;
     this.spares.push({ state: { ...state, isImported: true }, path, isEncrypted });
   }
@@ -189,9 +189,8 @@ export class Trial {
     await this.configure();
     const oldIds = this.present().map(({ manifest }) => manifest.id);
     await this.change(
-      'passphrase',
-      'prod',
-      this.generation === 1 ? '--encrypt-existing' : '--encrypt-again',
+      'manage', 'passphrase', 'prod',
+      '--encrypt-again',
       '--yes',
     );
     for (const id of oldIds) await this.product.succeed('show', id);
@@ -199,7 +198,7 @@ export class Trial {
 
   private async delete({ manifest }: FoundFile): Promise<void> {
     const copies = this.copies().map(({ path }) => path);
-    await this.product.succeed('delete', manifest.id, '--yes');
+    await this.product.succeed('manage', 'delete', manifest.id, '--yes');
     await this.model.scan();
     assert.deepEqual(
       this.copies().map(({ path }) => path),
@@ -241,7 +240,7 @@ export class Trial {
 
   private async acknowledge(): Promise<void> {
     this.model.acknowledge();
-    await this.guarded(() => this.product.succeed('acknowledge', 'prod', '--yes'));
+    await this.guarded(() => this.product.succeed('repair', 'prod', '--acknowledge', '--yes'));
   }
 
   private present(): FoundFile[] {

@@ -176,7 +176,7 @@ describe('Restoring Vault', function () {
       assert.match(text, /The cluster stayed unsealed, but/);
 
       await vault.restartServer(0);
-      const unseal = ['recover', 'prod', '--step', 'unseal', '--yes', ...WITH_KEYS];
+      const unseal = ['repair', 'prod', '--step', 'unseal', '--yes', ...WITH_KEYS];
       assert.match(await site.run(3, unseal, rekeyed.keys), /keyRefused/);
       await site.run(0, unseal, vault.keys);
       await vault.stop();
@@ -204,7 +204,7 @@ describe('Restoring Vault', function () {
 
     await site.use(first);
     await source.api('DELETE', '/v1/sys/mounts/auto-unseal');
-    assert.match(await site.run(3, ['create', 'prod']), /key service .* Do not restart/);
+    assert.match(await site.run(3, ['backup', 'prod']), /key service .* Do not restart/);
     assert.match(
       await site.run(3, [...args, '--no-safety-backup']),
       /or the key service does not work.* Do not restart/,

@@ -42,7 +42,7 @@ export async function restoreSite() {
     /** Returns the arguments that restore the new backup. */
     async backUp(vault: RunningVault) {
       await use(vault);
-      const made = (await cli.json(['create', 'prod', '--new-cluster'])) as {
+      const made = (await cli.json(['backup', 'prod', '--new-cluster'])) as {
         backup: { manifest: { id: string } };
       };
       return ['restore', made.backup.manifest.id];

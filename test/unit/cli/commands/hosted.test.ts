@@ -39,7 +39,7 @@ function world(
 
 describe('the hosted command', () => {
   it('lists the backups on the platform, with their failures', async () => {
-    const { out, err, code } = await run(['hosted', 'list', 'prod'], world());
+    const { out, err, code } = await run(['list', 'prod', '--platform'], world());
     assert.equal(code, 0, err);
     assert.match(out, /^ID +NAME +STATE +CREATED +AGE +SIZE +ENCRYPTED +LOCATION$/m);
     assert.match(
@@ -51,26 +51,26 @@ describe('the hosted command', () => {
   });
 
   it('prints everything with --json, and only the IDs with -q', async () => {
-    const json = await run(['hosted', 'list', 'prod', '--json'], world());
+    const json = await run(['list', 'prod', '--platform', '--json'], world());
     assert.deepEqual(JSON.parse(json.out), {
       cluster: 'prod',
       hosted: [ready, failed],
       warnings: [],
     });
-    const quiet = await run(['hosted', 'list', 'prod', '-q'], world());
+    const quiet = await run(['list', 'prod', '--platform', '-q'], world());
     assert.equal(quiet.out, '11111111-aaaa\n11111111-bbbb\n');
   });
 
   it('reports an empty list, and a cluster type without backups on the platform', async () => {
-    assert.match((await run(['hosted', 'list', 'prod'], world({}, []))).err, /No backups/);
-    const consul = await run(['hosted', 'list', 'prod'], {});
+    assert.match((await run(['list', 'prod', '--platform'], world({}, []))).err, /No backups/);
+    const consul = await run(['list', 'prod', '--platform'], {});
     assert.equal(consul.code, 2);
     assert.match(consul.err, /core\.unsupported/);
   });
 
   it('downloads a backup by ID, ID prefix or name, with a passphrase from a variable', async () => {
     for (const text of ['11111111-aaaa', '11111111-a', 'prod-1.tar']) {
-      const argv = ['hosted', 'fetch', 'prod', text, '--label', 'kept-1', '--passphrase-env', 'P'];
+      const argv = ['manage', 'download', text, '--cluster', 'prod', '--label', 'kept-1', '--passphrase-env', 'P'];
       const outcome = await run(argv, world({ env: { P: 'theirs alone' } }));
       assert.equal(outcome.code, 0, outcome.err);
       const { id, label, decryption } = paramsOfCall(outcome, 'fetchHosted') as Record<
@@ -87,11 +87,11 @@ describe('the hosted command', () => {
   });
 
   it('asks for a passphrase that is not configured, and fails without a terminal', async () => {
-    const typed = await run(['hosted', 'fetch', 'prod', ready.id], world({ typed: 'typed in' }));
+    const typed = await run(['manage', 'download', ready.id, '--cluster', 'prod'], world({ typed: 'typed in' }));
     assert.equal(typed.code, 0, typed.err);
     const { decryption } = paramsOfCall(typed, 'fetchHosted') as { decryption: unknown };
     assert.deepEqual(decryption, { passphrase: 'typed in' });
-    const mute = await run(['hosted', 'fetch', 'prod', ready.id], world());
+    const mute = await run(['manage', 'download', ready.id, '--cluster', 'prod'], world());
     assert.equal(mute.code, 3);
     assert.match(mute.err, /core\.needsPassphrase/);
     assert.equal(paramsOfCall(mute, 'fetchHosted'), undefined);
@@ -99,17 +99,17 @@ describe('the hosted command', () => {
 
   it('refuses an unknown or ambiguous ID and an invalid label before it downloads', async () => {
     for (const text of ['11111111', 'nothing', '1']) {
-      const outcome = await run(['hosted', 'fetch', 'prod', text], world());
+      const outcome = await run(['manage', 'download', text, '--cluster', 'prod'], world());
       assert.equal(outcome.code, 2);
       assert.match(outcome.err, /core\.unknownBackup/);
     }
-    const label = await run(['hosted', 'fetch', 'prod', ready.id, '--label', 'a\nb'], world());
+    const label = await run(['manage', 'download', ready.id, '--cluster', 'prod', '--label', 'a\nb'], world());
     assert.equal(label.code, 2);
     assert.deepEqual(label.calls, []);
   });
 
-  it('is suggested for the download after "create" makes a backup on the platform', async () => {
-    const argv = ['create', 'prod', '--mode', 'kept', '--label', 'abc'];
+  it('is suggested for the download after "backup" makes a backup on the platform', async () => {
+    const argv = ['backup', 'prod', '--mode', 'kept', '--label', 'abc'];
     const outcome = await run(argv, world());
     assert.equal(outcome.code, 0, outcome.err);
     const { mode, label } = paramsOfCall(outcome, 'backup') as Record<string, unknown>;

@@ -220,7 +220,7 @@ describe('cluster-backup manage pin', () => {
   ];
 
   it('pins several backups, and unpins them', async () => {
-    const pinned = await run(['pin', ID, OTHER_ID], { backups: two, operations });
+    const pinned = await run(['manage', 'pin', ID, OTHER_ID], { backups: two, operations });
     assert.equal(pinned.code, 0, pinned.err);
     assert.match(pinned.out, new RegExp(`${ID} is pinned.*\\n${OTHER_ID} is pinned`));
     const calls = pinned.calls.filter(({ name }) => name === 'pin').map(({ p }) => p);
@@ -228,12 +228,12 @@ describe('cluster-backup manage pin', () => {
       { backupFolder: '/vault', cluster: 'prod', id: ID, pin: true },
       { backupFolder: '/vault', cluster: 'prod', id: OTHER_ID, pin: true },
     ]);
-    const freed = await run(['unpin', ID], { backups: two, operations });
+    const freed = await run(['manage', 'unpin', ID], { backups: two, operations });
     assert.equal((paramsOfCall(freed, 'pin') as { pin: boolean }).pin, false);
   });
 
   it('pins nothing if one of the backups does not exist', async () => {
-    const outcome = await run(['pin', ID, '01AAAAAAAAAAAAAAAAAAAAAAAA'], {
+    const outcome = await run(['manage', 'pin', ID, '01AAAAAAAAAAAAAAAAAAAAAAAA'], {
       backups: two,
       operations,
     });

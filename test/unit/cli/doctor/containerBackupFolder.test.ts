@@ -10,10 +10,10 @@ describe('the default backup folder in a container', function () {
 
   it('causes a warning that it is deleted with the container', async () => {
     const config = { clusters: [cluster({ isDefaultBackupFolder: true })] };
-    for (const command of [['create', 'prod'], ['doctor']]) {
+    for (const command of [['backup', 'prod'], ['status', '--deep']]) {
       const world = { config, operations, backups: [backup()] };
       const { code, out, err } = await run(command, { ...world, env });
-      if (command[0] === 'create') assert.equal(code, 4);
+      if (command[0] === 'backup') assert.equal(code, 4);
       assert.match((out + err).replace(/\s+(Next: )?/g, ' '), deleted);
       const elsewhere = await run(command, world);
       assert.doesNotMatch(elsewhere.out + elsewhere.err, /container/);
@@ -21,7 +21,7 @@ describe('the default backup folder in a container', function () {
   });
 
   it('causes no warning if the configuration names the folder', async () => {
-    const { err } = await run(['create', 'prod'], {
+    const { err } = await run(['backup', 'prod'], {
       config: { clusters: [cluster()] },
       operations,
       env,

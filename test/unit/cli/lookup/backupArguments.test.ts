@@ -23,7 +23,7 @@ const call = (line: string, world: CliScenario = {}) => run(line.split(' '), { b
 /** Returns the IDs of the backups that a command pins or changes. */
 async function pinned(line: string, world?: CliScenario): Promise<string[]> {
   const operations = { pin: () => Promise.resolve(backup()) };
-  const { calls, code, err } = await call(`pin ${line}`, { ...world, operations });
+  const { calls, code, err } = await call(`manage pin ${line}`, { ...world, operations });
   assert.equal(code, 0, err);
   return calls.flatMap(({ name, p }) => (name === 'pin' ? (p as { id: string }).id : []));
 }
@@ -42,7 +42,7 @@ describe('--at', () => {
   it('uses the time zone of the policy, and adds the choice to the JSON', async () => {
     const policy = { schedules: [], timeZone: 'Europe/Berlin' };
     const config = { clusters: [cluster({ policy })] };
-    const { out, err } = await call('label prod good --at 2026-11-20T12:30 --json', { config });
+    const { out, err } = await call('manage label prod good --at 2026-11-20T12:30 --json', { config });
     for (const line of err.trim().split('\n')) JSON.parse(line);
     const document = JSON.parse(out) as { backup: object; usedBackups: unknown };
     assert.match(JSON.stringify(document.backup), new RegExp(`${OTHER_ID}.*"label":"good"`));
@@ -111,7 +111,7 @@ describe('--at', () => {
   });
 
   it('still shows what it deletes, and asks for confirmation', async () => {
-    const { code, err, calls } = await call('delete prod --at 2026-11-18', { typed: 'no' });
+    const { code, err, calls } = await call('manage delete prod --at 2026-11-18', { typed: 'no' });
     assert.equal(code, 130);
     assert.match(err, new RegExp(`Using backup ${OTHER_ID}[^]*Type YYYYYY to confirm`));
     assert.ok(!calls.some(({ name }) => name === 'remove'));
@@ -124,12 +124,12 @@ describe('--at', () => {
       ['show --at 2026-11-20', /needs a cluster.*\n.*has prod and staging/, two],
       ['show --at 2026-11-20', /needs a cluster/, broken],
       ['ls broken --at 2026-11-20', /No address/, broken],
-      ['delete prdo --yes --at 2026-11-20', /no cluster "prdo"/],
+      ['manage delete prdo --yes --at 2026-11-20', /no cluster "prdo"/],
       ['diff eaya38 --at 2026-11-20', /no cluster "eaya38"/],
       ['show prod eaya38 --at 2026-11-20', /Too many arguments/],
       ['show prod --at 2026-11-19 --at 2026-11-20', /more --at options than backups/],
-      ['label prod --at 2026-11-20', /Missing required argument 'label'/],
-      ['label', /Missing required argument 'backup'/],
+      ['manage label prod --at 2026-11-20', /Missing required argument 'label'/],
+      ['manage label', /Missing required argument 'backup'/],
       ['verify prod --due --at 2026-11-20', /cannot be used with/],
       ['show prod --at banana', /not a valid time.*\nNext: Write it like/],
       [
@@ -161,7 +161,7 @@ describe('--at', () => {
     });
 
     it('selects among the backups on the platform', async () => {
-      for (const line of ['show prod', 'hosted show prod', 'hosted show']) {
+      for (const line of ['show prod', 'show prod --platform', 'show']) {
         const { out, err } = await call(`${line} --at 2026-11-19 --json`, world(main));
         assert.deepEqual((JSON.parse(out) as { hosted: unknown }).hosted, main[1], err);
       }
@@ -172,10 +172,10 @@ describe('--at', () => {
 
     it('never guesses the environment', async () => {
       const both = world([hosted('other', 'test', 19), ...main]);
-      const refused = await call('delete prod --at 2026-11-19 --yes', both);
+      const refused = await call('manage delete prod --at 2026-11-19 --yes', both);
       assert.equal(refused.code, 2);
       assert.match(refused.err, /several groups: test and main.*\n.*--group NAME/);
-      const { err } = await call('hosted show prod --group main --at 2026-11-19', both);
+      const { err } = await call('show prod --group main --at 2026-11-19', both);
       assert.match(err, /^Using backup old /);
     });
   });
@@ -196,7 +196,7 @@ describe('A cluster in the position of a backup', () => {
     for (const [line, operation] of [
       ['restore prod --dry-run', 'planRestore'],
       ['cat prod kv/a', 'contentsOpen'],
-      ['rehearse prod', 'rehearse'],
+      ['verify prod --restore', 'rehearse'],
     ] as const) {
       const outcome = await call(line, world);
       assert.equal((paramsOfCall(outcome, operation) as { source: { id: string } }).source.id, ID);
@@ -245,7 +245,7 @@ describe('A cluster in the position of a backup', () => {
   });
 
   it('is refused by the commands that change a backup', async () => {
-    for (const line of ['delete prod --yes', 'unpin prod']) {
+    for (const line of ['manage delete prod --yes', 'manage unpin prod']) {
       const { code, err } = await call(line);
       assert.equal(code, 2);
       assert.match(err, /"prod" is a cluster.*\nNext: Use an ID .*--at TIME/);

@@ -23,7 +23,7 @@ describe('Querying many clusters', () => {
       },
       stderrIsTerminal: true,
     };
-    const { code, out, err } = await run(['clusters', '--timeout', '10', '--json'], world);
+    const { code, out, err } = await run(['status', '--timeout', '10', '--json'], world);
     assert.equal(code, 0, err);
     assert.equal(out.match(/"health": "healthy"/g)?.length, CLUSTERS);
   }).timeout(60_000);
@@ -43,7 +43,7 @@ describe('Querying many clusters', () => {
       },
       stderrIsTerminal: true,
     };
-    const { err } = await run(['clusters'], world);
+    const { err } = await run(['status'], world);
     assert.ok(most <= 32, `${most} at the same time`);
     assert.match(err, / of 500/);
   });

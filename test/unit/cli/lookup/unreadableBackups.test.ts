@@ -21,8 +21,8 @@ describe('backups that can’t be read', () => {
   });
 
   it('are not mistaken for an empty backup folder', async () => {
-    for (const command of ['list', 'doctor']) {
-      const { code, out, err } = await run([command], { problems });
+    for (const command of ['list', 'status --deep']) {
+      const { code, out, err } = await run(command.split(' '), { problems });
       assert.equal(code, 1, out + err);
       assert.match(out + err, /permission was denied/);
       assert.doesNotMatch(out + err, /no backups\b/i);

@@ -16,7 +16,7 @@ describe('Output of the command line', () => {
   };
 
   it('has results on stdout, and warnings and notes on stderr', async () => {
-    const { out, err } = await run(['create', 'prod'], { operations });
+    const { out, err } = await run(['backup', 'prod'], { operations });
     assert.equal(
       out,
       `Backed up "prod": ${ID}, 36.4 kB, Raft index 3272, verified, encrypted: no\n` +
@@ -26,18 +26,18 @@ describe('Output of the command line', () => {
   });
 
   it('is only the ID with --quiet', async () => {
-    const { out, err } = await run(['create', 'prod', '--quiet'], { operations });
+    const { out, err } = await run(['backup', 'prod', '--quiet'], { operations });
     assert.equal(out, `${ID}\n`);
     assert.equal(err, '');
   });
 
   it('includes the log with --verbose', async () => {
-    const { err } = await run(['create', 'prod', '--verbose'], { operations });
+    const { err } = await run(['backup', 'prod', '--verbose'], { operations });
     assert.match(err, /^info: Told\.\nwarn: Mind this\.\nerror: Printed once/);
   });
 
   it('is one document on stdout and JSON lines on stderr with --json', async () => {
-    const { out, err } = await run(['create', 'prod', '--json'], { operations });
+    const { out, err } = await run(['backup', 'prod', '--json'], { operations });
     const b = backup({ notes: ['Answered by a follower.'] });
     const { id, created } = b.manifest;
     const files = [{ id, path: b.path, state: 'intact' }];
@@ -49,7 +49,7 @@ describe('Output of the command line', () => {
 
   it('has progress and colours only on a terminal, and only if they are not turned off', async () => {
     const err = async (argv: string[], world: CliScenario = {}) =>
-      (await run(['create', 'prod', ...argv], { operations, ...world })).err;
+      (await run(['backup', 'prod', ...argv], { operations, ...world })).err;
     const terminal = { stderrIsTerminal: true };
     const bar = '\r\x1b[KBacking up  5 B\r\x1b[K';
     assert.ok((await err([], terminal)).startsWith(`${bar}\x1b[33mWarning:\x1b[0m Mind`));
@@ -121,14 +121,14 @@ ${ID}  prod     2026-11-20 12:00:00Z  1 day ago      36.4 kB        3272  consis
 
   it('prints an error in JSON without the members that are for the editor', async () => {
     const status = () => Promise.reject(coreErrors.needsKey({ message: 'No key.', brief: 'Key' }));
-    const { out } = await run(['clusters', '--json'], { operations: { status } });
+    const { out } = await run(['status', '--json'], { operations: { status } });
     assert.match(out, /"code": "core.needsKey"/);
     assert.doesNotMatch(out, /"(fix|brief)"/);
   });
 
   it('shows responding, failing and timed-out clusters in one list', async () => {
     const clusters = ['up', 'down', 'slow'].map((name) => cluster({ name }));
-    const { code, out, err } = await run(['clusters', '--timeout', '1'], {
+    const { code, out, err } = await run(['status', '--timeout', '1'], {
       config: { clusters },
       backups: [backup({ cluster: 'up' })],
       operations: {
@@ -165,10 +165,10 @@ slow  consul  No backup               unreachable            -        -         
 
   it('changes and removes a label', async () => {
     const backups = [backup({ label: 'old' })];
-    const named = await run(['label', ID, 'new-one'], { backups });
+    const named = await run(['manage', 'label', ID, 'new-one'], { backups });
     assert.equal((paramsOfCall(named, 'update') as { label?: string }).label, 'new-one');
-    const none = await run(['label', ID, ''], { backups });
+    const none = await run(['manage', 'label', ID, ''], { backups });
     assert.ok(!('label' in (paramsOfCall(none, 'update') as object)));
-    assert.equal((await run(['label', ID, 'a\nb'], { backups })).code, 2);
+    assert.equal((await run(['manage', 'label', ID, 'a\nb'], { backups })).code, 2);
   });
 });

@@ -71,7 +71,7 @@ describe('Progress on a terminal', () => {
       return Promise.resolve({ backup: backup() });
     };
     const world = { stderrIsTerminal: true, env: { LC_ALL: 'C' }, operations: { backup: backUp } };
-    const { err } = await run(['create', 'prod'], world);
+    const { err } = await run(['backup', 'prod'], world);
     assert.ok(err.includes("Reading the cafe's ?..."), err);
   });
 

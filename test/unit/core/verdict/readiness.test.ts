@@ -93,7 +93,7 @@ describe('The verdict of a cluster with schedules', () => {
     assert.equal(withRunners([backup(1)], runner('once', 36)), 'notRunning');
   });
 
-  it('counts the cron line of "agent setup" until it has missed four runs', () => {
+  it('counts the cron line of "agent start" until it has missed four runs', () => {
     const cron = (hours: number) => ({ ...runner('once', hours), everyMinutes: 15 });
     assert.equal(withRunners([scheduled], cron(1)), '');
     assert.equal(withRunners([scheduled], cron(1.1)), 'notRunning');

@@ -185,7 +185,7 @@ describe('A restore among platforms and operators @repeatable', () => {
       );
       assert.equal(await get('secrets', 'metadata.name'), 'builder-dockercfg-new34');
       assert.equal(await get('rolebindings', 'subjects[*].name'), 'builder mine');
-      assert.deepEqual(actionsOf(await planRestore(site, backup, only(`namespace:${name}`))), {});
+      assert.deepEqual(actionsOf(await planRestore(site, backup, only(`namespace/${name}`))), {});
     } finally {
       relay.close();
     }

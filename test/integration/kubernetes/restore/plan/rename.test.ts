@@ -77,7 +77,7 @@ describe('Restoring a Kubernetes namespace under another name @repeatable', () =
     const backup = await site.backUp();
     const original = await readOriginal();
     const choices = {
-      ...only('namespace:rename-old'),
+      ...only('namespace/rename-old'),
       rename: { 'namespace/rename-old': 'rename-new' },
       accept: ['kubernetes.sharedHosts', 'kubernetes.oldNamespace'],
     };

@@ -28,9 +28,9 @@ const world = (planned: BackupPlan): CliScenario => ({
   },
 });
 
-describe('create with a backup plan', () => {
+describe('backup with a backup plan', () => {
   it('prints the plan first, and backs up on the node that --on names', async () => {
-    const outcome = await run(['create', 'prod', '--on', 'two'], world(plan));
+    const outcome = await run(['backup', 'prod', '--on', 'two'], world(plan));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(
       outcome.err,
@@ -51,26 +51,26 @@ describe('create with a backup plan', () => {
   });
 
   it('prints no plan with --quiet, and only JSON on stdout with --json', async () => {
-    const quiet = await run(['create', 'prod', '--quiet'], world(plan));
+    const quiet = await run(['backup', 'prod', '--quiet'], world(plan));
     assert.equal(quiet.err, '');
-    const json = await run(['create', 'prod', '--json'], world(plan));
+    const json = await run(['backup', 'prod', '--json'], world(plan));
     assert.equal(json.code, 0, json.err);
     assert.ok('backup' in (JSON.parse(json.out) as object));
   });
 
   it('stops after the plan with --dry-run', async () => {
-    const outcome = await run(['create', 'prod', '--dry-run'], world(plan));
+    const outcome = await run(['backup', 'prod', '--dry-run'], world(plan));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, /Plan: back up cluster "prod" on two\n[^]*\nWARNING: It stops/);
     assert.match(outcome.out, /--on NAME\):\none {2}leader, healthy/);
     assert.ok(!outcome.calls.some(({ name }) => name === 'backup'));
-    const json = await run(['create', 'prod', '--dry-run', '--json'], world(plan));
+    const json = await run(['backup', 'prod', '--dry-run', '--json'], world(plan));
     assert.deepEqual(JSON.parse(json.out), { plan });
   });
 
   it('starts no backup if there is a blocker', async () => {
     for (const flags of [[], ['--dry-run']]) {
-      const outcome = await run(['create', 'prod', ...flags], world(blocked));
+      const outcome = await run(['backup', 'prod', ...flags], world(blocked));
       assert.equal(outcome.code, 3, outcome.err);
       assert.match(outcome.err, /Another one runs \[sys\.busy\].*Wait for it\./s);
       assert.ok(!outcome.calls.some(({ name }) => name === 'backup'));
@@ -78,7 +78,7 @@ describe('create with a backup plan', () => {
   });
 
   it('treats --on as a usage error if the cluster type offers no choice', async () => {
-    const outcome = await run(['create', 'prod', '--on', 'x'], {
+    const outcome = await run(['backup', 'prod', '--on', 'x'], {
       operations: { backup: () => Promise.resolve({ backup: backup() }) },
     });
     assert.equal(outcome.code, 2);

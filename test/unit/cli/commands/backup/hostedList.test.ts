@@ -106,20 +106,20 @@ const outline = ({ calls }: { calls: { name: string }[] }) =>
   calls.map(({ name }) => name).filter((name) => name !== 'readConfig');
 
 describe('The listed commands for backups on a platform', () => {
-  for (const [line, old] of Object.entries({
-    'list prod --platform': 'hosted list prod',
-    'list prod --state ready --wide': 'hosted list prod --state ready --wide',
-    'show aaaaaa1111': 'hosted show prod aaaaaa1111',
-    'show nightly --cluster prod --group main': 'hosted show prod nightly --group main',
-    'restore aaaaaa1111 --yes': 'hosted restore prod aaaaaa1111 --yes',
-    'restore nightly --to prod --group main --yes': 'hosted restore prod main/nightly --yes',
-    'manage delete main/nightly --dry-run': 'hosted delete prod main/nightly --dry-run',
-    'manage delete aaaaaa1111 --cluster prod --yes': 'hosted delete prod aaaaaa1111 --yes',
-  })) {
-    it(`${line} does what its old form does`, async () => {
+  for (const line of [
+    'list prod --platform',
+    'list prod --state ready --wide',
+    'show aaaaaa1111',
+    'show nightly --cluster prod --group main',
+    'restore aaaaaa1111 --yes',
+    'restore nightly --to prod --group main --yes',
+    'manage delete main/nightly --dry-run',
+    'manage delete aaaaaa1111 --cluster prod --yes',
+  ]) {
+    it(`${line} finds the backup`, async () => {
       const now = await run(line.split(' '), world());
       assert.equal(now.code, 0, now.err);
-      assert.equal(now.out, (await run(old.split(' '), world())).out);
+      assert.match(now.out, /nightly|aaaaaa/);
     });
   }
 
@@ -130,9 +130,9 @@ describe('The listed commands for backups on a platform', () => {
   });
 });
 
-describe('hosted list and hosted show', () => {
+describe('list and show on a platform', () => {
   it('list groups, components, restores, and whether each backup is restorable', async () => {
-    const { out, err, code } = await run(['hosted', 'list', 'prod'], world());
+    const { out, err, code } = await run(['list', 'prod', '--platform'], world());
     assert.equal(code, 0, err);
     const [head, first, second] = out.split('\n');
     assert.match(
@@ -152,31 +152,31 @@ describe('hosted list and hosted show', () => {
 
   it('filter by group, label and state, and show all columns with --wide', async () => {
     const ids = async (...flags: string[]) =>
-      (await run(['hosted', 'list', 'prod', '-q', ...flags], world())).out;
+      (await run(['list', 'prod', '--platform', '-q', ...flags], world())).out;
     assert.equal(await ids('--group', 'main'), 'aaaaaa1111\n');
     assert.equal(await ids('--state', 'unknown'), 'aaaaaa2222\n');
     assert.equal(await ids('--label', 'night'), 'aaaaaa1111\naaaaaa2222\n');
     assert.equal(await ids('--label', 'ight'), '');
-    const none = await run(['hosted', 'list', 'prod', '--label', 'x'], world());
+    const none = await run(['list', 'prod', '--platform', '--label', 'x'], world());
     assert.match(none.err, /None of the 2 backups/);
-    const wide = await run(['hosted', 'list', 'prod', '--wide'], world());
+    const wide = await run(['list', 'prod', '--platform', '--wide'], world());
     assert.match(wide.out, /COMMIT\n.* abc\n.* -\n/);
-    const json = await run(['hosted', 'list', 'prod', '--group', 'main', '--json'], world());
+    const json = await run(['list', 'prod', '--platform', '--group', 'main', '--json'], world());
     assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', hosted: [ready], warnings: [] });
-    const state = await run(['hosted', 'list', 'prod', '--state', 'odd'], world());
+    const state = await run(['list', 'prod', '--platform', '--state', 'odd'], world());
     assert.equal(state.code, 2);
   });
 
   it('warn about environments that could not be listed', async () => {
     const listing = { backups: [ready], warnings: ['stage was not reached.'] };
-    const { out, err, code } = await run(['hosted', 'list', 'prod'], world({ listing }));
+    const { out, err, code } = await run(['list', 'prod', '--platform'], world({ listing }));
     assert.equal(code, 0);
     assert.match(err, /Warning: stage was not reached\./);
     assert.match(out, /aaaaaa1111/);
   });
 
   it('refuse --group if the cluster type has no groups', async () => {
-    const outcome = await run(['hosted', 'list', 'prod', '--group', 'x'], {
+    const outcome = await run(['list', 'prod', '--platform', '--group', 'x'], {
       ...world(),
       config: { clusters: [cluster({ system: 'keeping' })] },
     });
@@ -185,7 +185,7 @@ describe('hosted list and hosted show', () => {
   });
 
   it('show all details of one backup', async () => {
-    const { out, code } = await run(['hosted', 'show', 'prod', 'aaaaaa1'], world());
+    const { out, code } = await run(['show', 'aaaaaa1', '--cluster', 'prod'], world());
     assert.equal(code, 0);
     for (const line of [
       /^ID +aaaaaa1111$/m,
@@ -202,13 +202,13 @@ describe('hosted list and hosted show', () => {
     ]) {
       assert.match(out, line);
     }
-    const json = await run(['hosted', 'show', 'prod', 'aaaaaa1111', '--json'], world());
+    const json = await run(['show', 'aaaaaa1111', '--cluster', 'prod', '--json'], world());
     assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', hosted: ready });
   });
 
   it('find a backup by its group, and refuse an ambiguous name', async () => {
     const found = async (...argv: string[]) => {
-      const outcome = await run(['hosted', 'show', 'prod', '--json', ...argv], world());
+      const outcome = await run(['show', '--json', '--cluster', 'prod', ...argv], world());
       return outcome.code === 0
         ? (JSON.parse(outcome.out) as { hosted: HostedBackup }).hosted.id
         : outcome.err;
@@ -224,18 +224,18 @@ describe('hosted list and hosted show', () => {
 
   it('accept only a full ID while some backups could not be listed', async () => {
     const listing = { backups: [ready], warnings: ['stage was not reached.'] };
-    const short = await run(['hosted', 'show', 'prod', 'aaaaaa'], world({ listing }));
+    const short = await run(['show', 'aaaaaa', '--cluster', 'prod'], world({ listing }));
     assert.equal(short.code, 2);
     assert.match(short.err, /stage was not reached.*\nNext: .*: aaaaaa1111/);
-    const whole = await run(['hosted', 'show', 'prod', ready.id], world({ listing }));
+    const whole = await run(['show', ready.id, '--cluster', 'prod'], world({ listing }));
     assert.equal(whole.code, 0);
-    const none = await run(['hosted', 'show', 'prod', 'bbbbbb'], world({ listing }));
+    const none = await run(['show', 'bbbbbb', '--cluster', 'prod'], world({ listing }));
     assert.match(none.err, /Some backups could not be listed: stage/);
   });
 });
 
-describe('hosted restore', () => {
-  const argv = ['hosted', 'restore', 'prod', 'main/nightly'];
+describe('restore on a platform', () => {
+  const argv = ['restore', 'main/nightly', '--platform', '--to', 'prod'];
 
   it('prints the plan, and with --dry-run stops there', async () => {
     const outcome = await run([...argv, '--dry-run', '--verbose'], world());
@@ -366,7 +366,7 @@ note: It goes where it came from [p.target]
   });
 
   it('suggests a download if the platform cannot restore', async () => {
-    const outcome = await run(['hosted', 'restore', 'prod', ready.id, '--yes'], {
+    const outcome = await run(['restore', ready.id, '--platform', '--to', 'prod', '--yes'], {
       ...world(),
       config: { clusters: [cluster({ system: 'keeping' })] },
     });
@@ -375,8 +375,8 @@ note: It goes where it came from [p.target]
   });
 });
 
-describe('hosted delete', () => {
-  const argv = ['hosted', 'delete', 'prod', ready.id];
+describe('manage delete on a platform', () => {
+  const argv = ['manage', 'delete', ready.id, '--cluster', 'prod'];
 
   it('shows what would be deleted, and stops there with --dry-run', async () => {
     const outcome = await run([...argv, '--dry-run'], world());
@@ -411,10 +411,10 @@ describe('hosted delete', () => {
   });
 });
 
-describe('create on a platform that stores its own backups', () => {
+describe('backup on a platform that stores its own backups', () => {
   it('makes the backup on the platform by default, with --on and --answer', async () => {
     const backupPlan = { items: [question] };
-    const argv = ['create', 'prod', '--on', 'stage', '--answer', 'target=stage'];
+    const argv = ['backup', 'prod', '--on', 'stage', '--answer', 'target=stage'];
     const outcome = await run(argv, world({ backupPlan }));
     assert.equal(outcome.code, 0, outcome.err);
     const { on, answers } = paramsOfCall(outcome, 'backup') as Record<string, unknown>;
@@ -431,7 +431,7 @@ describe('create on a platform that stores its own backups', () => {
 
   it('refuses answers that the plan does not ask for', async () => {
     for (const system of ['platform', 'keeping']) {
-      const outcome = await run(['create', 'prod', '--answer', 'a=b'], {
+      const outcome = await run(['backup', 'prod', '--answer', 'a=b'], {
         ...world(),
         config: { clusters: [cluster({ system })] },
       });
@@ -444,21 +444,21 @@ describe('create on a platform that stores its own backups', () => {
   it('asks for confirmation if the new backup replaces an older one', async () => {
     const lost = { ...warning, title: 'nightly of 20 November goes', destructive: true };
     const told = { backupPlan: { items: [lost] } };
-    const mute = await run(['create', 'prod'], world(told));
+    const mute = await run(['backup', 'prod'], world(told));
     assert.equal(mute.code, 2);
     assert.match(mute.err, /nightly of 20 November goes.*cli\.confirmationNeeded/s);
     assert.equal(paramsOfCall(mute, 'backup'), undefined);
-    const no = await run(['create', 'prod'], world(told, { typed: 'no' }));
+    const no = await run(['backup', 'prod'], world(told, { typed: 'no' }));
     assert.equal(no.code, 130);
     assert.equal(paramsOfCall(no, 'backup'), undefined);
-    const yes = await run(['create', 'prod'], world(told, { typed: 'prod' }));
+    const yes = await run(['backup', 'prod'], world(told, { typed: 'prod' }));
     assert.equal(yes.code, 0, yes.err);
-    assert.equal((await run(['create', 'prod', '--yes'], world(told))).code, 0);
-    assert.equal((await run(['create', 'prod', '--dry-run'], world(told))).code, 0);
+    assert.equal((await run(['backup', 'prod', '--yes'], world(told))).code, 0);
+    assert.equal((await run(['backup', 'prod', '--dry-run'], world(told))).code, 0);
   });
 
   it('accepts --on only in modes that support it', async () => {
-    const outcome = await run(['create', 'prod', '--mode', 'export', '--on', 'x'], {
+    const outcome = await run(['backup', 'prod', '--mode', 'export', '--on', 'x'], {
       ...world(),
       config: { clusters: [cluster({ system: 'exporting' })] },
     });
@@ -467,7 +467,7 @@ describe('create on a platform that stores its own backups', () => {
   });
 
   it('makes an export with --mode export', async () => {
-    const outcome = await run(['create', 'prod', '--mode', 'export'], {
+    const outcome = await run(['backup', 'prod', '--mode', 'export'], {
       ...world(),
       config: { clusters: [cluster({ system: 'exporting' })] },
     });
@@ -530,13 +530,13 @@ describe('backups on a platform, in the general commands', () => {
     const restored = await run(['restore', ready.id, '--to', 'prod', '--yes'], world());
     assert.equal(restored.code, 0, restored.err);
     assert.match(restored.out, /Restored "prod" from nightly\./);
-    const deleted = await run(['delete', ready.id, '--yes'], world());
+    const deleted = await run(['manage', 'delete', ready.id, '--yes'], world());
     assert.equal(deleted.code, 0, deleted.err);
     assert.match(deleted.out, /Deleted aaaaaa1111/);
-    assert.equal((await run(['delete', 'aaaaaa', '--yes'], world())).code, 2);
+    assert.equal((await run(['manage', 'delete', 'aaaaaa', '--yes'], world())).code, 2);
   });
 
-  it('cannot be verified or exported, and the error points to "hosted list"', async () => {
+  it('cannot be verified or exported, and the error points to "list"', async () => {
     for (const argv of [
       ['verify', ready.id],
       ['export', ready.id, '.'],
@@ -548,7 +548,7 @@ describe('backups on a platform, in the general commands', () => {
   });
 
   it('refuse options that apply only to local backups', async () => {
-    const argv = ['restore', ready.id, '--to', 'prod', '--yes', '--only', 'stack:web'];
+    const argv = ['restore', ready.id, '--to', 'prod', '--yes', '--only', 'stack/web'];
     const outcome = await run(argv, world());
     assert.equal(outcome.code, 2);
     assert.match(outcome.err, /--only has no effect/);

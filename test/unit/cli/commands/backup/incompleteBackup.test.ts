@@ -9,7 +9,7 @@ const made = backup({
 
 describe('An incomplete backup on the command line', () => {
   const create = (...flags: string[]) =>
-    run(['create', 'prod', ...flags], {
+    run(['backup', 'prod', ...flags], {
       operations: { backup: () => Promise.resolve({ backup: made }) },
     });
 
@@ -48,7 +48,7 @@ describe('An incomplete backup on the command line', () => {
       operations: { backup: () => Promise.resolve({ backup: backup() }) },
       backups: [backup()],
     };
-    const { code, out, err } = await run(['create', 'prod'], whole);
+    const { code, out, err } = await run(['backup', 'prod'], whole);
     assert.equal(code, 0);
     assert.doesNotMatch(out + err + (await run(['list'], whole)).out, /incomplete/i);
   });

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import type { ContentsGroup } from '../../../../../src/core/model/model';
-import { backup, type CliScenario, cluster, ID, paramsOfCall, run } from '../../mocks';
+import { backup, type CliScenario, cluster, paramsOfCall, run } from '../../mocks';
 import type { Recovery, RecoveryStep } from '../../../../../src/core/ports';
 
 const swarm = { config: { clusters: [cluster({ name: 'prod', system: 'parted' })] } };
 
-describe('create with parts', () => {
+describe('backup with parts', () => {
   const world: CliScenario = {
     ...swarm,
     operations: { backup: () => Promise.resolve({ backup: backup() }) },
   };
   const scope = async (flags: string[]) => {
-    const outcome = await run(['create', 'prod', ...flags], world);
+    const outcome = await run(['backup', 'prod', ...flags], world);
     assert.equal(outcome.code, 0, outcome.err);
     return (paramsOfCall(outcome, 'backup') as { scope?: unknown }).scope;
   };
@@ -25,7 +25,7 @@ describe('create with parts', () => {
     assert.deepEqual(await scope(['--no-part', 'volumes', '--part', 'raft']), {
       parts: ['definitions', 'raft'],
     });
-    assert.deepEqual(await scope(['--only', 'stack:web', '--only', 'volume:n1/a:b']), {
+    assert.deepEqual(await scope(['--only', 'stack/web', '--only', 'volume/n1/a:b']), {
       only: [
         { kind: 'stack', name: 'web' },
         { kind: 'volume', name: 'n1/a:b' },
@@ -38,9 +38,9 @@ describe('create with parts', () => {
       ['--part', 'rafts'],
       ['--no-part', 'volumes', '--no-part', 'definitions'],
     ]) {
-      assert.equal((await run(['create', 'prod', ...flags], world)).code, 2);
+      assert.equal((await run(['backup', 'prod', ...flags], world)).code, 2);
     }
-    const whole = await run(['create', 'prod', '--part', 'raft'], {
+    const whole = await run(['backup', 'prod', '--part', 'raft'], {
       operations: { backup: () => Promise.resolve({ backup: backup() }) },
     });
     assert.equal(whole.code, 2);
@@ -50,13 +50,13 @@ describe('create with parts', () => {
   it('prints counts if the format has no Raft index', async () => {
     const made = backup({ snapshot: { id: 'x' }, counts: { services: 3, volumes: 2, raft: 0 } });
     const operations = { backup: () => Promise.resolve({ backup: made }) };
-    const { out } = await run(['create', 'prod'], { ...swarm, operations });
+    const { out } = await run(['backup', 'prod'], { ...swarm, operations });
     assert.match(out, /, 3 services, 2 volumes, verified,/);
     assert.doesNotMatch(out, /index|raft/);
   });
 });
 
-describe('contents on the command line', () => {
+describe('ls --live', () => {
   const groups: ContentsGroup[] = [
     {
       id: 'stacks',
@@ -86,7 +86,7 @@ describe('contents on the command line', () => {
   const world: CliScenario = { ...swarm, operations: { contents: () => Promise.resolve(groups) } };
 
   it('lists the objects as a tree, and marks an incomplete list', async () => {
-    const { out, err, code } = await run(['contents', 'prod'], world);
+    const { out, err, code } = await run(['ls', 'prod', '--live'], world);
     assert.equal(code, 0);
     assert.match(out, /^STACKS AND SERVICES {2}STATE {4}ID\n/);
     assert.match(
@@ -95,31 +95,31 @@ describe('contents on the command line', () => {
     );
     assert.match(out, /\nVOLUMES \(INCOMPLETE LIST\)\nnone\n$/);
     assert.match(err, /Warning: Volumes: node2 was not reached\./);
-    const json = await run(['contents', 'prod', '--json'], world);
+    const json = await run(['ls', 'prod', '--live', '--json'], world);
     assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', groups });
   });
 
   it('refuses a cluster type that cannot list its contents', async () => {
-    assert.equal((await run(['contents', 'prod'], {})).code, 2);
+    assert.equal((await run(['ls', 'prod', '--live'], {})).code, 2);
   });
 });
 
-describe('resume on the command line', () => {
+describe('repair --clean-up', () => {
   it('reports what was done, or that there was nothing to resume', async () => {
     const resume = (done: string[]) => ({
       ...swarm,
       operations: { resume: () => Promise.resolve(done), unfinished: () => Promise.resolve([]) },
     });
-    const some = await run(['resume', 'prod'], resume(['Brought web_api back to 3.']));
+    const some = await run(['repair', 'prod', '--clean-up'], resume(['Brought web_api back to 3.']));
     assert.equal(some.out, 'Brought web_api back to 3.\n');
-    const none = await run(['resume', 'prod'], resume([]));
+    const none = await run(['repair', 'prod', '--clean-up'], resume([]));
     assert.equal(none.out, '');
     assert.match(none.err, /no interrupted run/);
     assert.equal(none.code, 0);
   });
 });
 
-describe('recover on the command line', () => {
+describe('The steps of a recovery', () => {
   const step = (id: string, changes: Partial<RecoveryStep> = {}): RecoveryStep => ({
     id,
     title: `Take ${id}`,
@@ -158,7 +158,7 @@ describe('recover on the command line', () => {
   });
 
   it('prints the recovery steps with their commands, and changes nothing', async () => {
-    const outcome = await run(['recover', 'prod'], world());
+    const outcome = await run(['repair', 'prod'], world());
     assert.equal(outcome.code, 0);
     assert.match(outcome.out, /^QUORUM LOST: One of three managers answers\.\n/);
     assert.match(outcome.out, /\nNEXT: 2\. Take force \[force\]\n {2}What force does\.\n/);
@@ -169,7 +169,7 @@ describe('recover on the command line', () => {
   });
 
   it('runs a confirmed step with the given and the proposed answers', async () => {
-    const argv = ['recover', 'prod', '--step', 'force', '--answer', 'engine=a'];
+    const argv = ['repair', 'prod', '--step', 'force', '--answer', 'engine=a'];
     const outcome = await run(argv, world('prod'));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.err, /The other managers are forgotten/);
@@ -193,7 +193,7 @@ describe('recover on the command line', () => {
         recover: () => Promise.resolve(recovery),
       },
     });
-    const argv = ['recover', 'prod', '--step', 'unlock'];
+    const argv = ['repair', 'prod', '--step', 'unlock'];
     const named = await run([...argv, '--yes', '--answer-env', 'unlockKey=KEY'], locked());
     const typed = await run(argv, locked('SWMKEY-1-abc\nprod'));
     for (const outcome of [named, typed]) {
@@ -204,7 +204,7 @@ describe('recover on the command line', () => {
     }
     const shown = await run([...argv, '--yes', '--answer', 'unlockKey=x'], locked());
     assert.deepEqual([shown.code, paramsOfCall(shown, 'recover')], [2, undefined]);
-    const told = await run(['recover', 'prod'], locked());
+    const told = await run(['repair', 'prod'], locked());
     assert.match(told.out, /Unlock key: --answer-env unlockKey=VARIABLE\n/);
   });
 
@@ -218,54 +218,9 @@ describe('recover on the command line', () => {
     ['an answer without a step', 2, ['--answer', 'engine=a']],
   ] as const) {
     it(`refuses ${name}`, async () => {
-      const outcome = await run(['recover', 'prod', '--yes', ...flags], world());
+      const outcome = await run(['repair', 'prod', '--yes', ...flags], world());
       assert.equal(outcome.code, code, outcome.err);
       assert.equal(paramsOfCall(outcome, 'recover'), undefined);
     });
   }
-});
-
-describe('compare on the command line', () => {
-  const world = (live: string | undefined): CliScenario => ({
-    ...swarm,
-    backups: [backup()],
-    operations: {
-      backupText: ({ id }) =>
-        Promise.resolve(
-          id === 'service/web' ? { text: 'image: nginx:1\nreplicas: 2\n' } : { created: 'then' },
-        ),
-      liveText: () => Promise.resolve(live),
-    },
-  });
-  const argv = ['compare', ID, 'service/web', '--to', 'prod'];
-
-  it('exits with 0 if both are the same', async () => {
-    const outcome = await run(argv, world('image: nginx:1\nreplicas: 2\n'));
-    assert.equal(outcome.code, 0, outcome.err);
-    assert.match(outcome.out, /^service\/web is the same/);
-    assert.equal((paramsOfCall(outcome, 'backupText') as { id: string }).id, 'service/web');
-  });
-
-  it('prints the differences as a unified diff, and exits with 1', async () => {
-    const outcome = await run(argv, world('image: nginx:2\nreplicas: 2\n'));
-    assert.equal(outcome.code, 1);
-    assert.match(
-      outcome.out,
-      /^--- prod-.*service\/web\n\+\+\+ prod service\/web\tnow\n@@ -1,2 \+1,2 @@\n-image: nginx:1\n\+image: nginx:2\n replicas: 2\n$/,
-    );
-    assert.match(outcome.err, /\[cli\.different\]/);
-    const json = await run([...argv, '--json'], world(undefined));
-    const document = JSON.parse(json.out) as Record<string, unknown>;
-    assert.deepEqual([json.code, document.same, document.there], [1, false, false]);
-    assert.match(json.err, /is not in .*prod/);
-  });
-
-  it('treats a missing or incomparable object as a usage error', async () => {
-    for (const id of ['service/nope', 'raft/x']) {
-      const outcome = await run(['compare', ID, id, '--to', 'prod'], world(''));
-      assert.equal(outcome.code, 2, outcome.err);
-      assert.equal(paramsOfCall(outcome, 'liveText'), undefined);
-    }
-    assert.equal((await run(argv, { backups: [backup()] })).code, 2);
-  });
 });

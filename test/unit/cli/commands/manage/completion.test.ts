@@ -10,7 +10,7 @@ describe('completion', () => {
   ]) {
     it(`offers the clusters of the file that the command line names: ${words.join(' ')}`, async () => {
       const env = { HOME: '/home/me' };
-      const outcome = await run(['complete', '--', ...words, 'create', 'p'], { env });
+      const outcome = await run(['complete', '--', ...words, 'backup', 'p'], { env });
       assert.equal(outcome.out, 'prod\n');
       assert.match(
         String(paramsOfCall(outcome, 'readConfig')),
@@ -20,7 +20,7 @@ describe('completion', () => {
   }
 
   it('otherwise offers the clusters of the default file', async () => {
-    const outcome = await run(['complete', '--', 'create', '']);
+    const outcome = await run(['complete', '--', 'backup', '']);
     assert.equal(outcome.out, 'prod\n');
     assert.equal(paramsOfCall(outcome, 'readConfig'), '/home/me/cluster-backup.jsonc');
   });

@@ -62,16 +62,16 @@ const blocked = () =>
     ...plan,
     items: [{ severity: 'blocker' as const, code: 'platform.locked', title: 'It is locked' }],
   });
-const DAILY = ['retention', 'set', 'prod', '--kind', 'production', '--schedule', '1d=7'];
+const DAILY = ['manage', 'retention', 'set', 'prod', '--kind', 'production', '--schedule', '1d=7'];
 
 describe('retention on the command line', () => {
   it('shows the policy of each environment type, and marks the default', async () => {
-    const { out, code, err } = await run(['retention', 'show', 'prod'], world());
+    const { out, code, err } = await run(['manage', 'retention', 'show', 'prod'], world());
     assert.equal(code, 0, err);
     assert.match(out, /^KIND +AUTOMATED +MANUAL +MAXIMUM +EXISTING +POLICY$/m);
     assert.match(out, /^production +1d=2 +default +default +2 automated, 1 manual +default$/m);
     assert.match(out, /^staging +none +2 +5 +unknown +own$/m);
-    const json = await run(['retention', 'show', 'prod', '--json'], world());
+    const json = await run(['manage', 'retention', 'show', 'prod', '--json'], world());
     assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', ...settings });
   });
 
@@ -79,12 +79,12 @@ describe('retention on the command line', () => {
     const locked = {
       retention: () => Promise.resolve({ ...settings, editable: 'The plan lacks it' }),
     };
-    const { err } = await run(['retention', 'show', 'prod'], world({}, locked));
+    const { err } = await run(['manage', 'retention', 'show', 'prod'], world({}, locked));
     assert.match(err, /can't be changed: The plan lacks it/);
   });
 
   it('previews a proposed policy for each month of a year, and sends nothing', async () => {
-    const argv = ['retention', 'preview', 'prod', '--schedule', '1d=7', '--schedule', '1M=12'];
+    const argv = ['manage', 'retention', 'preview', 'prod', '--schedule', '1d=7', '--schedule', '1M=12'];
     const outcome = await run([...argv, '--manual-count', '2'], world());
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, /^Production: 7 daily, 12 monthly; 2 manual\.$/m);
@@ -96,12 +96,12 @@ describe('retention on the command line', () => {
     assert.match(outcome.err, /estimate in UTC/);
     assert.deepEqual(
       outcome.calls.map(({ name }) => name).filter((name) => /etention/.test(name)),
-      ['retention'],
+      ['manage', 'retention'],
     );
   });
 
   it('lists the backups at a date, with the rule that keeps each', async () => {
-    const argv = ['retention', 'preview', 'prod', '--schedule', '1d=2', '--at', '2026-11-22'];
+    const argv = ['manage', 'retention', 'preview', 'prod', '--schedule', '1d=2', '--at', '2026-11-22'];
     const { out, code, err } = await run(argv, world());
     assert.equal(code, 0, err);
     assert.match(out, /^At the end of 2026-11-22: 3 backups$/m);
@@ -126,15 +126,15 @@ describe('retention on the command line', () => {
   it('refuses a preview if the platform does not report its policy', async () => {
     const kinds = settings.kinds.map((kind) => ({ ...kind, isUnknown: true as const }));
     const fixedPlan = world({}, { retention: () => Promise.resolve({ ...settings, kinds }) });
-    const shown = await run(['retention', 'show', 'prod'], fixedPlan);
+    const shown = await run(['manage', 'retention', 'show', 'prod'], fixedPlan);
     assert.match(shown.out, /^production +unknown +default +default /m);
-    const { code, err } = await run(['retention', 'preview', 'prod'], fixedPlan);
+    const { code, err } = await run(['manage', 'retention', 'preview', 'prod'], fixedPlan);
     assert.equal(code, 2);
     assert.match(err, /no policy was set/);
   });
 
   it('previews an environment type whose backups could not be listed, and says so', async () => {
-    const { out, err } = await run(['retention', 'preview', 'prod', '--kind', 'staging'], world());
+    const { out, err } = await run(['manage', 'retention', 'preview', 'prod', '--kind', 'staging'], world());
     assert.match(err, /could not be listed/);
     assert.match(out, /^2026-12-31 +0 +0 +- +-$/m);
   });
@@ -168,12 +168,12 @@ describe('retention on the command line', () => {
       ],
     ];
     for (const [argv, text] of cases) {
-      const outcome = await run(['retention', ...argv], world());
+      const outcome = await run(['manage', 'retention', ...argv], world());
       assert.equal(outcome.code, 2, argv.join(' '));
       assert.match(outcome.err, text);
       assert.equal(paramsOfCall(outcome, 'planRetention'), undefined);
     }
-    const other = await run(['retention', 'show', 'prod'], {});
+    const other = await run(['manage', 'retention', 'show', 'prod'], {});
     assert.equal(other.code, 2);
     assert.match(other.err, /core\.unsupported/);
   });

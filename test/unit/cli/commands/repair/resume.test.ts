@@ -17,7 +17,7 @@ const unfinished: UnfinishedRestore = {
 async function resume(flags: string, error = coreErrors.restoreUnfinished) {
   let plans = 0;
   let restores = 0;
-  const outcome = await run(['resume', 'prod', ...flags.split(' ')], {
+  const outcome = await run(['repair', 'prod', '--clean-up', ...flags.split(' ')], {
     backups: [backup()],
     operations: {
       resume: () => Promise.resolve([]),

@@ -75,7 +75,6 @@ describe('the paths of a restore', () => {
       ['kv/app', 'app/'],
       ['kv/app/', 'app/'],
       ['kv/app/db/', 'app/db'],
-      ['kv:app/db', 'app/db'],
       ['kv/', ''],
     ] as const) {
       const { only } = restoredChoices(await run(restore('--yes', '--only', path), world()));

@@ -106,14 +106,14 @@ describe('a restore of selected objects on the command line', () => {
         ...to,
         '--dry-run',
         '--only',
-        'stack:web',
+        'stack/web',
         '--only',
-        'volume:node1/data',
+        'volume/node1/data',
         '--except',
         'service/web_api',
         '--conflict',
         'replace',
-        '--conflict-of',
+        '--conflict',
         'service/web_db=rename',
         '--rename',
         'service/web_db=web_db2',
@@ -143,11 +143,11 @@ describe('a restore of selected objects on the command line', () => {
 
   for (const [name, flags] of Object.entries({
     'an id that is not there': ['--except', 'service/web_ap'],
-    'a policy for one that is not there': ['--conflict-of', 'service/x=skip'],
+    'a policy for one that is not there': ['--conflict', 'service/x=skip'],
     'a name for one that is not there': ['--rename', 'service/x=y'],
-    'a stack that is not there': ['--only', 'stack:wep'],
+    'a stack that is not there': ['--only', 'stack/wep'],
     'a secret that is not there': ['--secret-env', 'nope=KEY'],
-    'a bad policy': ['--conflict-of', 'service/web_api=merge'],
+    'a bad policy': ['--conflict', 'service/web_api=merge'],
     'a selector without a kind': ['--only', 'web'],
     'a rename twice': ['--rename', 'service/web_db=a', '--rename', 'service/web_db=b'],
     'two secrets from stdin': ['--secret', 'web_key=-', '--secret', 'b=-'],
@@ -168,7 +168,7 @@ describe('a restore of selected objects on the command line', () => {
   });
 
   it('refuses --only for a backup that can only be restored completely', async () => {
-    const outcome = await run([...to, '--yes', '--only', 'stack:web'], world({}, plan()));
+    const outcome = await run([...to, '--yes', '--only', 'stack/web'], world({}, plan()));
     assert.equal(outcome.code, 2);
     assert.match(outcome.err, /only be restored completely/);
   });

@@ -206,19 +206,19 @@ describe('delete on the command line', () => {
       operations: { remove: () => Promise.resolve() },
       ...more,
     });
-    const refused = await run(['delete', ID], world());
+    const refused = await run(['manage', 'delete', ID], world());
     assert.equal(refused.code, 2);
-    const outcome = await run(['delete', 'eaya38', '--yes'], world());
+    const outcome = await run(['manage', 'delete', 'eaya38', '--yes'], world());
     assert.equal(outcome.code, 0);
     const deleted = { backupFolder: '/vault', plans: [{ backup: backup(), items: [noneLeft] }] };
     assert.deepEqual(paramsOfCall(outcome, 'remove'), deleted);
-    const typed = await run(['delete', ID], world({ typed: 'EAYA38' }));
+    const typed = await run(['manage', 'delete', ID], world({ typed: 'EAYA38' }));
     assert.deepEqual(paramsOfCall(typed, 'remove'), deleted);
     assert.match(
       typed.err,
       /WARNING: This is the last backup of cluster "prod" in the backup folder/,
     );
-    const wrong = await run(['delete', ID], world({ typed: 'y' }));
+    const wrong = await run(['manage', 'delete', ID], world({ typed: 'y' }));
     assert.equal(wrong.code, 130);
     assert.equal(paramsOfCall(wrong, 'remove'), undefined);
   });
@@ -279,7 +279,7 @@ describe('delete on the command line', () => {
         ['--answer', 'uninstal=1'],
         ['--accept', 'x.key'],
         ['--secret-env', 'other=K'],
-        ['--only', 'stack:web'],
+        ['--only', 'stack/web'],
       ] as const) {
         const outcome = await run([...to, '--yes', option, value], world({ env }, asking));
         assert.equal(outcome.code, 2, option);

@@ -85,7 +85,7 @@ describe('doctor, on the newest backup', () => {
       readLive: ['volume/old'],
     });
     const newest = backup({ created: '2026-01-02T00:00:00.000Z', readLive: ['volume/node1/data'] });
-    const { out } = await run(['doctor'], { backups: [old, newest] });
+    const { out } = await run(['status', '--deep'], { backups: [old, newest] });
     const [line = ''] = out.split('\n').filter((one) => one.includes('prod, backups'));
     assert.match(line, /Read while containers were running.*: volume\/node1\/data\.$/);
     assert.doesNotMatch(line, /^BAD/);
@@ -104,7 +104,7 @@ describe('doctor, on whether a cluster could be restored today', () => {
       created: now,
       scope: { only: [{ kind: 'service', name: 'web' }] },
     });
-    const { out, code } = await run(['doctor'], {
+    const { out, code } = await run(['status', '--deep'], {
       backups: [backup({ verification: damaged }), part],
     });
     assert.match(lineOf(out, 'backups'), /^BAD .*None .*\b2 backups .*complete and intact/);
@@ -129,13 +129,13 @@ describe('doctor, on whether a cluster could be restored today', () => {
   it('names a newer damaged backup, and the same backup as "clusters" and "sheet"', async () => {
     const good = backup({ id: OTHER_ID, created: '2026-01-01T00:00:00.000Z' });
     const world = { backups: [backup({ created: now, verification: damaged }), good] };
-    const { out } = await run(['doctor'], world);
+    const { out } = await run(['status', '--deep'], world);
     const headline = `At risk, but restorable from backup ${OTHER_ID}`;
     assert.match(lineOf(out, 'verdict'), new RegExp(`^WARN .*${headline}.*${ID} .* is damaged`));
     assert.match(out, new RegExp(`^WARN .*backups: 1 backup is damaged: ${ID}`, 'm'));
     assert.ok(lineOf(out, 'restore').includes(OTHER_ID), out);
-    assert.ok((await run(['sheet'], world)).out.includes(headline));
-    const table = await run(['clusters', '--no-status'], world);
+    assert.ok((await run(['manage', 'sheet'], world)).out.includes(headline));
+    const table = await run(['status', '--offline'], world);
     assert.match(
       table.out,
       new RegExp(`^prod +consul +At risk · backup damaged +${OTHER_ID}`, 'm'),
@@ -143,13 +143,13 @@ describe('doctor, on whether a cluster could be restored today', () => {
   });
 
   it('fails for a configuration without clusters', async () => {
-    const { out, code } = await run(['doctor'], { config: { clusters: [] } });
+    const { out, code } = await run(['status', '--deep'], { config: { clusters: [] } });
     assert.match(out, /^BAD .*has 0 clusters/);
     assert.equal(code, 1);
   });
 
   it('reports a passphrase that opens no backup', async () => {
-    const { out } = await run(['doctor'], {
+    const { out } = await run(['status', '--deep'], {
       config: { clusters: [cluster({ encryption: { passphrase: { secret: 'pw' } } })] },
       env: { CLUSTER_BACKUP_SECRET_PW: 'mistyped' },
       backups: [backup()],
@@ -178,10 +178,10 @@ describe('doctor, on whether a cluster could be restored today', () => {
 
   it('says how long the last rehearsal took, or why it failed', async () => {
     const drill = { at: now, by: '1', result: 'ok' as const, seconds: 12 };
-    const done = await run(['doctor'], { backups: [backup({ drill })] });
+    const done = await run(['status', '--deep'], { backups: [backup({ drill })] });
     assert.match(lineOf(done.out, 'rehearsal'), /^ok .*succeeded .* and took 12 s/);
     const broken = { ...drill, result: 'damaged' as const, message: 'A key is missing.' };
-    const failed = await run(['doctor'], { backups: [backup({ drill: broken })] });
+    const failed = await run(['status', '--deep'], { backups: [backup({ drill: broken })] });
     assert.match(lineOf(failed.out, 'rehearsal'), /^BAD .*failed .*A key is missing/);
   });
 });
@@ -192,7 +192,7 @@ describe('doctor, on the cluster', () => {
 
   it('suggests repair if there is no leader', async () => {
     const config = { clusters: [cluster({ system: 'parted' })] };
-    const { out } = await run(['doctor'], { config, operations: { status: status('noLeader') } });
+    const { out } = await run(['status', '--deep'], { config, operations: { status: status('noLeader') } });
     assert.match(out, /^BAD .*connection.*\n.*"cluster-backup repair prod"/m);
   });
 
@@ -203,7 +203,7 @@ describe('doctor, on the cluster', () => {
       listHosted: () => Promise.resolve({ backups: [], warnings: [] }),
     };
     assert.match(
-      (await run(['doctor'], { config, operations })).out,
+      (await run(['status', '--deep'], { config, operations })).out,
       /^BAD .*verdict: Not restorable/m,
     );
   });

@@ -24,11 +24,11 @@ async function chosen(options: UndoOptions): Promise<string> {
 
 describe('The paths of an undo', () => {
   for (const [spellings, names] of [
-    ['stack/web stack/web/ stack:web project/web', 'web_site web_api'],
-    ['namespace/shop/ namespace/shop namespace:shop', 'shop colours login'],
-    ['release/shop/store release:shop/store', 'colours'],
+    ['stack/web stack/web/ project/web', 'web_site web_api'],
+    ['namespace/shop/ namespace/shop', 'shop colours login'],
+    ['release/shop/store', 'colours'],
     ['service service/', 'db web_api'],
-    ['service/db service/db/ service:db', 'db'],
+    ['service/db service/db/', 'db'],
     ['kv/a', 'a'],
     ['kv/a/', 'b'],
   ] as const) {
@@ -48,7 +48,7 @@ describe('The paths of an undo', () => {
   });
 
   it('decide the conflicts of a stack, except for an object with its own decision', async () => {
-    const byPath = { 'service:web_api': 'skip', 'stack/web': 'replace' } as const;
+    const byPath = { 'service/web_api': 'skip', 'stack/web': 'replace' } as const;
     assert.deepEqual((await withKnownPaths({ conflict: { byPath } }, plan)).conflict?.byPath, {
       'config/web_site': 'replace',
       'service/web_api': 'skip',

@@ -44,7 +44,7 @@ describe("A namespace's part of a restore's record", () => {
       { backup: '../other' },
       { choices: { only: [{ kind: 'cluster', name: 'persistentvolumes' }] } },
       { choices: { rename: { 'namespace/bank': 'shop' } } },
-      { choices: { rename: { 'namespace:shop': 'bank' } } },
+      { choices: { rename: { 'namespace/shop': 'bank' } } },
     ];
     for (const way of ways) assert.deepEqual(partIn('shop', recordWith(way)).finish, []);
   });

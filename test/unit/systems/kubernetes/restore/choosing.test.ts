@@ -33,15 +33,15 @@ describe('The choices of a Kubernetes restore', () => {
 
   it('select and leave out folders, namespaces and releases', async () => {
     assert.deepEqual(await chosen(['namespace/shop/configmaps/']), ['other', 'settings', 'shop']);
-    assert.deepEqual(await chosen(undefined, ['namespace:shop']), ['shop2']);
-    assert.deepEqual(await chosen(['namespace:shop'], ['release:shop/store']), ['other', 'shop']);
+    assert.deepEqual(await chosen(undefined, ['namespace/shop']), ['shop2']);
+    assert.deepEqual(await chosen(['namespace/shop'], ['release/shop/store']), ['other', 'shop']);
     assert.deepEqual(await chosen(['namespace/shop/secrets'], ['cluster/namespaces/shop']), [
       'login',
     ]);
   });
 
   it('are refused if they could have no effect', () => {
-    assert.throws(() => newNamespaces({ rename: { 'namespace:shop': 'My.Copy' } }), /not a valid/);
+    assert.throws(() => newNamespaces({ rename: { 'namespace/shop': 'My.Copy' } }), /not a valid/);
     assert.throws(() => newNamespaces({ rename: { [change('a').id]: 'b' } }), /can't be renamed/);
     assert.throws(() => assertValidChoices({ conflict: 'rename' }), /can't be renamed/);
     assert.throws(() => assertValidChoices({ answers: { volumes: 'New' } }), /not an answer/);

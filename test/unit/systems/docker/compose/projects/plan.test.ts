@@ -49,7 +49,7 @@ describe('the plan of a restore of a project', () => {
 
   it('chooses what the project needs, and nothing else', () => {
     const backup = engineBackup([network, bridge('unused', '10.2.0.0/24'), db, container('lone')]);
-    const only = collectPaths('project:shop');
+    const only = collectPaths('project/shop');
     const chosen = Object.values(planOf(backup, engineWith([]), { only })).filter((c) => c.chosen);
     assert.deepEqual(
       chosen.map(({ name }) => name),
