@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import type { Bench, BenchRow } from './measure';
 import { CEILINGS, ratioOf, verdictOf } from './targets';
 
-const HELPER_FILES = ['editorRestore', 'inEditor', 'main', 'measure', 'scripts', 'site', 'targets'];
+const HELPER_FILES = ['editorCalls', 'inEditor', 'main', 'measure', 'scripts', 'site', 'targets'];
 
 /** The file of each benchmark, by its name. */
 const FILES = new Map(

@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inspectOperations } from '../../src/runtime/calls/inspectOperations';
 import { silentLog } from '../integration/operations/support';
+import { backUpAsEditor, planAsEditor } from './editorCalls';
 import { type BenchRow, measure, runMeasuredTask } from './measure';
 import { GPG, rowsAgainstScripts } from './scripts';
 import { PASSPHRASE, type Site, withSite } from './site';
@@ -57,11 +58,14 @@ async function compare(site: Site): Promise<BenchRow[]> {
   const backups = join(site.at.backupFolder, 'whole');
   const [file = ''] = readdirSync(backups).filter((name) => /^[^.].*\.gpg$/.test(name));
   const page = await measure(__filename, 'page', join(backups, file));
+  const editor = { at: site.at, name: 'whole', passphrase: PASSPHRASE };
+  const backupInEditor = await backUpAsEditor(editor, { scope: { declined: ['images'] } });
 
   await script('damage');
   const restoring = ['restore', backup.out.trim(), '--conflict', 'replace'];
   const compareByHand = await script('compare');
   const plan = await site.cli(...restoring, '--dry-run');
+  const planInEditor = await planAsEditor(editor, backup.out.trim());
   const restore = await site.cli(...restoring, '--yes');
   assert.equal((await script('checksum')).out, saved);
   await script('damage');
@@ -69,8 +73,10 @@ async function compare(site: Site): Promise<BenchRow[]> {
     'a script with tar, gzip and gpg',
     {
       'Back up a mounted folder': [backup, backupByHand, 1.5],
+      'Back up a mounted folder as the editor does': [backupInEditor, backupByHand, 1.5],
       "The page of a folder's backup": [page, await script('list'), 1.5],
       "Plan a folder's rollback": [plan, compareByHand, 2],
+      "Plan a folder's rollback as the editor does": [planInEditor, compareByHand, 2],
       'Roll back a mounted folder': [restore, await script('restore'), 2],
     },
     'Memory for a mounted folder',

@@ -23,6 +23,8 @@ export function rowsAgainstScripts(
     unit: 'ms',
     atMost,
   }));
-  const runs = Object.values(pairs).map(([ours]) => ours);
+  const runs = Object.values(pairs)
+    .map(([ours]) => ours)
+    .filter(({ rss }) => !Number.isNaN(rss));
   return [...times, { ...memory(memoryRow, ...runs), floorValue: LIMIT_MB }];
 }

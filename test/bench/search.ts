@@ -8,6 +8,7 @@ import { temporaryFolder } from '../programs/folders';
 import { writeSampleBackup } from '../support/editor/folderBackups';
 import { snapOf } from '../support/snapshots/archives';
 import { encodeRecord, kv, stateBin } from '../support/snapshots/records';
+import { timeEditorCalls } from './editorCalls';
 import { type BenchRow, measureCommand } from './measure';
 import { GPG, rowsAgainstScripts } from './scripts';
 
@@ -70,12 +71,22 @@ async function compare(keys: number): Promise<BenchRow[]> {
     const firstHistory = await history();
     const laterHistory = await history();
     const inPaths = await cli(keyName(0), 'find', '--all', '--by', 'path', keyName(0));
+    const editor = { at, passphrase: PASSPHRASE };
+    const historyInEditor = await timeEditorCalls(editor, (client, { backupFolder, decryption }) =>
+      client.call('listVersions', {
+        backupFolder,
+        cluster: 'prod',
+        decryption,
+        path: `kv/${keyName(0)}`,
+      }),
+    );
     await rm(join(backups, INDEX_FILE));
     return rowsAgainstScripts(
       'a loop with gpg, gzip and grep',
       {
         'The first history of 200 backups': [firstHistory, byHand, 1],
         'A later history of 200 backups': [laterHistory, byHand, 0.1],
+        'A later history as the editor does': [historyInEditor, byHand, 0.1],
         'A later find in the paths of 200 backups': [inPaths, byHand, 0.1],
         'The first find in 200 backups': [await find(), byHand, 1],
         'A later find in 200 backups': [await find(), byHand, 1],

@@ -47,7 +47,7 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   // eventLoop
   'Activation of the extension': 4.2,
   // everyday
-  'Back up a small project with PostgreSQL, less 1 s': 2.4,
+  'Back up a small project with PostgreSQL, less 0.5 s': 2.4,
   'Roll back a small project, with its safety backup': 4.7,
   'Roll back a small project as the editor does': 5.9,
   // files

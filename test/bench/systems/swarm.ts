@@ -5,6 +5,7 @@ import type { RunningEngine } from '../../programs/docker/engine';
 import { startSwarm } from '../../programs/docker/swarm';
 import { waitFor } from '../../programs/wait';
 import { engineRequest } from '../../support/swarm/engineApi';
+import { backUpAsEditor, planAsEditor } from '../editorCalls';
 import { type BenchRow, measureCommand } from '../measure';
 import { GPG, rowsAgainstScripts } from '../scripts';
 
@@ -90,19 +91,24 @@ async function compare(services: number): Promise<BenchRow[]> {
 
     const backup = await cli('backup', 'prod');
     const id = backup.out.trim();
+    const editor = { at, passphrase: env.PASSPHRASE };
+    const backupInEditor = await backUpAsEditor(editor);
     const planOfSame = await cli('restore', id, '--dry-run');
     for (const kind of ['service', 'config'])
       await manager.docker(kind, 'rm', ...(await linesOf(manager, kind, 'ls')));
     await untilTasks(0);
     const planOfLost = await cli('restore', id, '--dry-run');
+    const planInEditor = await planAsEditor(editor, id);
     const restore = await cli('restore', id, '--yes');
     assert.equal((await linesOf(manager, 'service', 'ls')).length, services);
     return rowsAgainstScripts(
       'a script',
       {
         "Back up a swarm's services": [backup, byHand, 2],
+        "Back up a swarm's services as the editor does": [backupInEditor, byHand, 2],
         'Plan for unchanged services': [planOfSame, byHand, 2],
         'Plan for deleted services': [planOfLost, byHand, 2],
+        'Plan for deleted services as the editor does': [planInEditor, byHand, 2],
         'Restore deleted services': [restore, creating, 2],
       },
       "Memory for a swarm's services",
