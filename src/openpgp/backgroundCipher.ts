@@ -2,7 +2,7 @@ import { createCipheriv, hash } from 'node:crypto';
 import { type SendToThread, sharedThread } from '../core/util/sharedThread';
 import script from './cipherThread.script.js';
 
-/** Whole blocks of the cipher. A message that fits into one batch needs no thread. */
+/** A message that fits into one batch needs no thread. */
 const BATCH_BYTES = 1 << 20;
 /** With a second batch in its queue, the thread does not wait for this one. */
 const BATCHES_IN_FLIGHT = 2;
