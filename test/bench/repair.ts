@@ -13,12 +13,13 @@ const BY_HAND = `gpg --batch --no-autostart --pinentry-mode loopback --passphras
 
 type Repairs = Record<'cat' | 'file' | 'rollback', Measured>;
 /** A row with a ceiling needs a name that can be searched for. */
-type RowNames = Record<'rollback' | 'rollbackInFile' | 'memory', string>;
+type RowNames = Record<'rollback' | 'catInFile' | 'rollbackInFile' | 'memory', string>;
 
 /** Measures what one file of 4 kB costs, when the backup around it is ten times as large. */
 export const bench = (): Promise<BenchRow[]> =>
   compare(HUNDRED_MB, ONE_GB, {
     rollback: 'Incremental: roll back, 1 GB',
+    catInFile: 'In one file: cat, 1 GB',
     rollbackInFile: 'In one file: roll back, less 10 s, 1 GB',
     memory: 'Memory for repairs, 1 GB',
   });
@@ -28,6 +29,7 @@ export const parts = {
   large: () =>
     compare(ONE_GB, TEN_GB, {
       rollback: 'Incremental: roll back, 10 GB',
+      catInFile: 'In one file: cat, 10 GB',
       rollbackInFile: 'In one file: roll back, less 10 s, 10 GB',
       memory: 'Memory for repairs, 10 GB',
     }),
@@ -67,7 +69,7 @@ async function compare(small: Shape, large: Shape, names: RowNames): Promise<Ben
       4,
     ),
     row(names.rollback, incremental.rollback.ms, [small.title, before.rollback], 2),
-    row(`In one file: cat, ${large.title}`, inFile.cat.ms, ['gpg and tar', byHand], 1.2),
+    row(names.catInFile, inFile.cat.ms, ['gpg and tar', byHand], 1.2),
     row(
       `In one file: restore one file, less 5 s, ${large.title}`,
       inFile.file.ms - 5000,

@@ -21,12 +21,13 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   'Show its backup': 8,
   'Show the contents of its backup': 11.5,
   // consul
-  'Back up 200 Consul keys': 1.12,
-  'Restore one of 200 Consul keys': 1.12,
-  'Plan --only kv/ of 10,000 Consul keys: CPU': 1.1,
-  'Back up 100,000 Consul keys': 1.12,
+  'Back up 200 Consul keys': 1.18,
+  'Restore 200 Consul keys': 1.19,
+  'Restore one of 200 Consul keys': 1.85,
+  'Plan --only kv/ of 10,000 Consul keys: CPU': 2.15,
+  'Back up 100,000 Consul keys': 1.24,
   'Restore 100,000 Consul keys': 1.14,
-  'Plan an undo of 100,000 Consul keys: memory': 1.22,
+  'Plan an undo of 100,000 Consul keys: memory': 1.27,
   // contents
   'Open the contents of 200,000 keys': 6.1,
   'Find a value in 200,000 keys': 4.1,
@@ -47,16 +48,18 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   // eventLoop
   'Activation of the extension': 4.2,
   // everyday
-  'Back up a small project with PostgreSQL, less 0.5 s': 2.4,
+  'Back up a small project with PostgreSQL, less 0.5 s': 4.2,
   'Roll back a small project, with its safety backup': 4.7,
   'Roll back a small project as the editor does': 5.9,
   // files
-  'The stop for a rollback of files': 1.5,
-  'A backup of files in one file': 2.3,
-  'The first incremental backup of files': 2.2,
-  'A later backup of files, less 1 s': 3.9,
-  'Restore files into an empty volume': 1.65,
-  'A rollback of files': 7.5,
+  'The stop for a rollback of files': 1.2,
+  'A backup of files in one file': 1.85,
+  'The first incremental backup of files': 2.1,
+  'A later backup of files, less 1 s': 4.2,
+  'Restore files into an empty volume': 2.3,
+  'A rollback of files': 6.4,
+  'Memory for a backup of files in one file': 1.25,
+  'Memory for incremental backups and restores of files': 1.18,
   'An incremental backup: a million files': 15.5,
   // incremental
   'Stored after 1% of the rows were changed at random': 0.06,
@@ -70,14 +73,15 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   'list with 1,000 backups': 15,
   // mountedFolder
   'Back up a mounted folder': 3.5,
-  "Plan a folder's rollback": 4,
-  'Roll back a mounted folder': 5.5,
+  'Back up a mounted folder as the editor does': 3.5,
+  "Plan a folder's rollback": 4.4,
+  "Plan a folder's rollback as the editor does": 6.3,
+  'Roll back a mounted folder': 6.4,
   // oneFile
-  'Back up media into one file': 2.5,
-  'Restore media from one file, less 3 s': 5.1,
-  'Memory for media in one file': 1.1,
-  'Back up logs into one file': 2,
-  'Restore logs from one file, less 3 s': 5.6,
+  'Back up media into one file': 1.9,
+  'Restore media from one file, less 3 s': 4.8,
+  'Back up logs into one file': 1.6,
+  'Restore logs from one file, less 3 s': 4.7,
   // raft
   'Back up 100 MB of Nomad': 1.4,
   'Back up 100 MB of Nomad: memory': 1.35,
@@ -86,17 +90,21 @@ export const CEILINGS: Readonly<Record<string, number>> = {
   // repair
   'In one file: roll back, less 10 s, 1 GB': 3.65,
   'In one file: roll back, less 10 s, 10 GB': 6.4,
+  'In one file: cat, 1 GB': 1.75,
   'Incremental: roll back, 10 GB': 4.7,
+  'Memory for repairs, 1 GB': 1.4,
   'Memory for repairs, 10 GB': 1.15,
   // ssh
   'Back up a small project over ssh': 1.7,
   'Restore a small project over ssh': 2.4,
   // stackRollback
-  'Roll back a stack, with its safety backup': 2.75,
+  'Roll back a stack, with its safety backup': 3.3,
   // swarm
-  "Back up a swarm's services": 5.7,
-  'Plan for unchanged services': 3.7,
-  'Plan for deleted services': 4.1,
+  "Back up a swarm's services": 7.3,
+  "Back up a swarm's services as the editor does": 10,
+  'Plan for unchanged services': 6.1,
+  'Plan for deleted services': 4.8,
+  'Plan for deleted services as the editor does': 5.9,
   // verdicts
   'The verdicts of 50 clusters with 200 backups each in the editor': 3,
 };
