@@ -22,7 +22,7 @@ const NOT_RUN_BY_A_TEST = [
 const BLOCKS_NOT_RUN = {
   'docs/install.md: Install the extension':
     'It would replace the build that the other tests use. test/package/vsix installs that build.',
-  'docs/upsun-export.md: Test a restore':
+  'docs/upsun.md: Test a restore':
     'Only a Git integration on Upsun makes an environment of the pushed branch.',
 };
 

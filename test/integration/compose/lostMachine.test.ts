@@ -28,7 +28,7 @@ describe('The loss of a machine with a Compose project', function () {
   let s3: RunningMinio;
   let bucket: string;
   const inWeb = (script: string) => machine.engine.docker('exec', 'shop-web-1', 'sh', '-c', script);
-  const inScript = printedBlock('docs/only-the-bucket.md', 'Docker');
+  const inScript = printedBlock('docs/disaster-recovery.md', 'Docker');
 
   /** Deletes all but the bucket, and returns a machine without a configuration. */
   async function emptyMachine(name: string, env = {}): Promise<CliWorkspace> {
@@ -72,7 +72,7 @@ describe('The loss of a machine with a Compose project', function () {
 
   it('takes two commands in a terminal, and no file written by hand', async () => {
     const at = await emptyMachine('asked');
-    const init = printedBlock('docs/only-the-bucket.md', 'New machine', {
+    const init = printedBlock('docs/disaster-recovery.md', 'New machine', {
       's3://BUCKET/PREFIX': bucket,
     });
     const line = `${init.trim()} && cluster-backup restore prod`;

@@ -67,12 +67,12 @@ describe('The printed ways out of an unfinished restore', () => {
     for (const command of ['status', 'repair'])
       assert.match((await run(command)).out, /is unfinished.*\n.*repair shop --go-back --config/);
     await followExample(
-      'docs/unfinished-restore.md',
+      'docs/restore.md',
       'cluster-backup repair shop',
       async (command) => (await run(...command.split(' ').slice(1))).out,
     );
 
-    for (const inManual of linesOf(printedBlock('docs/unfinished-restore.md', 'Finish or go back')))
+    for (const inManual of linesOf(printedBlock('docs/restore.md', 'Finish or go back')))
       assert.ok(err.includes(`"${inManual} --config `), `${inManual} is not what the tests run.`);
     await runPrinted(err, '--go-back');
     assert.deepEqual(await project.states(), ['live']);

@@ -133,9 +133,9 @@ describe('The README and the pages to copy from, with their commands as printed'
     await shop.engine.stopDaemon();
     for (const lost of [shop.folder, join(top, 'old')]) await rm(lost, { recursive: true });
     // The address has the endpoint, but not the folder: both clusters' locations are further down.
-    const [init = ''] = linesOf(printedBlock('docs/only-the-bucket.md', 'New machine'));
+    const [init = ''] = linesOf(printedBlock('docs/disaster-recovery.md', 'New machine'));
     const [backUp = '', setup = ''] = linesOf(
-      printedBlock('docs/only-the-bucket.md', 'Protect the new machine'),
+      printedBlock('docs/disaster-recovery.md', 'Protect the new machine'),
     );
     const commands = [
       init.replace('BUCKET/PREFIX', `${s3.bucket}?endpoint=${s3.endpoint}`),

@@ -368,7 +368,7 @@ describe('The connection with a Docker engine', function () {
     after(() => server.stop());
 
     it('is tried with the command of the manual', async () => {
-      const command = printedBlock('docs/docker.md', 'Connect through ssh', {
+      const command = printedBlock('docs/compose.md', 'Connect through ssh', {
         'ops@host1 docker': `${address()} ${engine.cli}`,
       });
       assert.match(await run('sh', ['-ec', command], { env: server.env }), /^Server:/m);

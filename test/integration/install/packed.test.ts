@@ -30,7 +30,7 @@ describe("The command line, with the README's commands", function () {
     for (const file of [
       'LICENSE',
       'dist/NOTICES.txt',
-      'docs/buckets.md',
+      'docs/copies.md',
       'media/readme/inspect.png',
     ])
       await access(join(installed, file));

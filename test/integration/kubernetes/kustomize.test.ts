@@ -102,8 +102,8 @@ describe('Patches of a restore give the same objects as "kubectl kustomize"', ()
 
   for (const [title, text] of Object.entries(CASES)) it(`for ${title}`, () => compare(text));
 
-  it('for the example in docs/kubernetes-patches.md', async () => {
-    const page = await readFile(join(repositoryRoot, 'docs', 'kubernetes-patches.md'), 'utf8');
+  it('for the example in docs/kubernetes-restore.md', async () => {
+    const page = await readFile(join(repositoryRoot, 'docs', 'kubernetes-restore.md'), 'utf8');
     await compare(/```yaml\n(.*?)```/s.exec(page)?.[1] ?? '');
   });
 });

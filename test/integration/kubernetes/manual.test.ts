@@ -54,11 +54,11 @@ describe("The manual's examples for Kubernetes @repeatable", () => {
       NAMES,
     );
 
-    const page = await readFile(join(repositoryRoot, 'docs/kubernetes-patches.md'), 'utf8');
+    const page = await readFile(join(repositoryRoot, 'docs/kubernetes-restore.md'), 'utf8');
     const [, patches = ''] = /```yaml\n(.*?)```/s.exec(page) ?? [];
     await writeFile(join(at.folder, 'staging.yaml'), patches.replace('shop', NAMESPACE));
     await followExample(
-      'docs/kubernetes-patches.md',
+      'docs/kubernetes-restore.md',
       'cluster-backup restore prod --rename namespace/shop=staging --patch staging.yaml --dry-run',
       run,
       NAMES,

@@ -121,7 +121,7 @@ describe('An Upsun export with all four databases', () => {
     await mkdir(bare.folder);
     const output = await runPrinted(
       bare,
-      linesOf(printedBlock('docs/only-the-bucket.md', 'Upsun')),
+      linesOf(printedBlock('docs/disaster-recovery.md', 'Upsun')),
       {
         ' prod': ' shop',
         's3://BUCKET/PREFIX': shop.cli.backupFolder,

@@ -110,7 +110,7 @@ export function testSqlTables(
     await at.platform.addEnvironment('staging');
     await at.sql(`${CUSTOMERS} UPDATE customers SET name = 'Test'`, 'staging');
     await at.sql("UPDATE customers SET name = 'Real'");
-    const command = printedBlock('docs/upsun-export.md', 'Restore a table', {
+    const command = printedBlock('docs/upsun.md', 'Restore a table', {
       'dump/db/': `dump/${database}/`,
     });
     const output = await runPrinted(at.shop.cli, [`${command.trim()} --conflict replace`]);

@@ -57,7 +57,7 @@ describe('Vault: standbys and printed commands', function () {
       VAULT_TOKEN: token,
       UNSEAL_KEYS: three.keys.join(' '),
     });
-    const printed = linesOf(printedBlock('docs/only-the-bucket.md', 'HashiCorp Vault'));
+    const printed = linesOf(printedBlock('docs/disaster-recovery.md', 'HashiCorp Vault'));
     await runPrinted(bare, printed, {
       's3://BUCKET/PREFIX': dirname(dirname(other.path)),
       'https://10.0.0.1:8200': address,

@@ -13,7 +13,7 @@ A blocker stops a [restore](../swarm.md#restore) before it changes anything. Som
 | \`volumeMissing\` | A service mounts a volume that is not restored | It is created empty |
 | \`volumeSplit\` | A task may not find its volume, because the name or the node differs | The service mounts the new name everywhere |
 | \`mountedElsewhere\` | The data is on a device, or a driver stores it | It is written there. Existing files are kept, and are then a conflict |
-| \`halfRestored\` | It would run on the data of an [unfinished restore](../unfinished-restore.md) | |
+| \`halfRestored\` | It would run on the data of an [unfinished restore](../restore.md#if-a-restore-stops-halfway) | |
 | \`subnetTaken\` | Another network has the addresses | The network gets other addresses |
 | \`inUse\`, \`portTaken\`, \`nameTaken\` | The network, the port or the name is already in use | |
 | \`modeDiffers\` | The service mode differs (replicated, global or job) | |
@@ -34,7 +34,7 @@ These apply to [Docker and Compose](../compose.md).
 | \`pathMissing\` | A mounted folder or file does not exist | The engine creates empty folders |
 | \`mountedElsewhere\` | The folder of a volume with \`o: bind\` is outside of its project, or has other files | The folder gets the backup's content, and other files are deleted |
 | \`unsafeContent\` | A folder's path is skipped by backups or can't be read: \`--answer folder:OLD=NEW\` | |
-| \`halfRestored\` | It would run on the data of an [unfinished restore](../unfinished-restore.md) | |
+| \`halfRestored\` | It would run on the data of an [unfinished restore](../restore.md#if-a-restore-stops-halfway) | |
 | \`subnetTaken\` | Another network has the addresses | The network gets other addresses |
 | \`payloadMissing\` | The file of a mounted secret is missing, and the backup lacks its value: \`--secret\` | |
 | \`notInSafetyBackup\` | A project's file would be replaced, and the safety backup can't contain it | |

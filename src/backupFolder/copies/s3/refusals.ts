@@ -49,7 +49,7 @@ const CAUSES: readonly Cause[] = [
       const named = region ?? /expect(?:ing|ed:?) '(?:\d{8}\/)?([\w-]+)/.exec(message)?.[1];
       return {
         more: `The region is wrong: the request used ${request.region}.`,
-        next: `Add "region=${named ?? 'REGION'}" to the address, after "?" or "&". docs/buckets.md lists the regions of common services.`,
+        next: `Add "region=${named ?? 'REGION'}" to the address, after "?" or "&". docs/copies.md lists the regions of common services.`,
       };
     },
   },
@@ -99,7 +99,7 @@ const CAUSES: readonly Cause[] = [
       more: `This requires the permission ${permission}.`,
       next: permission.startsWith('s3:GetObject')
         ? `Use a key that may read, such as the recovery key of docs/ransomware.md, or allow ${permission} for these credentials.`
-        : `Allow ${permission} for these credentials. docs/buckets.md lists all permissions.`,
+        : `Allow ${permission} for these credentials. docs/copies.md lists all permissions.`,
     }),
   },
   {

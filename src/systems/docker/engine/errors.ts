@@ -20,7 +20,7 @@ const SSH_LINK_ADVICE =
 const SSH_SESSIONS_ADVICE =
   'The server allows too few sessions in one login, and a further login failed. Set `MaxSessions` in its sshd_config to at least 10, or exempt this machine from its limit on logins.';
 
-/** Errors of the connection to a Docker engine. See docs/docker.md. */
+/** Errors of the connection to a Docker engine. See docs/compose.md. */
 export const dockerErrors = errorTable('docker', {
   /**
    * The engine's configuration is not valid: the address is wrong, two fields contradict each other, or a certificate
@@ -29,7 +29,7 @@ export const dockerErrors = errorTable('docker', {
   badConnection: {
     category: 'usage',
     fix: 'openConfiguration',
-    next: "Correct the engine's entry in cluster-backup.jsonc. docs/docker.md describes its fields.",
+    next: "Correct the engine's entry in cluster-backup.jsonc. docs/compose.md describes its fields.",
   },
   /** The Docker context does not exist or names no engine, or Docker's `config.json` can't be read. */
   badContext: {

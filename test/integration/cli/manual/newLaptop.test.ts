@@ -34,16 +34,16 @@ describe('The page "Move to a new laptop"', function () {
     const crontab = () => readFile(join(oldLaptop.folder, 'crontab'), 'utf8');
     assert.match(await crontab(), /^[^#\n]+ agent /m);
 
-    await oldLaptop.type(printedBlock('docs/new-laptop.md', 'Pack up the old laptop'));
+    await oldLaptop.type(printedBlock('docs/disaster-recovery.md', 'Pack up the old laptop'));
     assert.doesNotMatch(await crontab(), /^[^#\n]+ agent /m);
     await rename(join(oldLaptop.home, 'move.tar'), join(newLaptop.home, 'move.tar'));
     await rm(oldLaptop.folder, { recursive: true });
 
     assert.match(
-      await newLaptop.type(printedBlock('docs/new-laptop.md', 'Set up the new laptop')),
+      await newLaptop.type(printedBlock('docs/disaster-recovery.md', 'Set up the new laptop')),
       /^OK /m,
     );
-    await followExample('docs/new-laptop.md', 'cluster-backup status prod', (command) =>
+    await followExample('docs/disaster-recovery.md', 'cluster-backup status prod', (command) =>
       newLaptop.type(command),
     );
     assert.equal(await newLaptop.runCron(), '');
@@ -136,7 +136,7 @@ describe('The page "Move to a new laptop"', function () {
 
       const newLaptop = await readerAt('new', { ssh: join(oldLaptop.home, '../bin/ssh') });
       await newLaptop.type(
-        printedBlock('docs/new-laptop.md', 'Add your servers again', {
+        printedBlock('docs/disaster-recovery.md', 'Add your servers again', {
           'ssh://USER@HOST': address,
         }),
       );

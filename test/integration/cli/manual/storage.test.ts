@@ -69,13 +69,13 @@ describe('The pages on copies and encryption', function () {
   it('copy to a bucket, and list its copies', async () => {
     const bucket = `s3://${s3.bucket}/clusters?endpoint=${s3.endpoint}`;
     await followExample(
-      'docs/buckets.md',
+      'docs/copies.md',
       'cluster-backup manage copy prod --to "s3://BUCKET/PREFIX?region=eu-central-1"',
       type,
       { 's3://BUCKET/PREFIX?region=eu-central-1': bucket },
     );
     await followExample(
-      'docs/only-the-bucket.md',
+      'docs/disaster-recovery.md',
       'cluster-backup list --copies "s3://BUCKET/PREFIX"',
       type,
       { 's3://BUCKET/PREFIX': bucket },

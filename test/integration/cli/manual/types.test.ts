@@ -131,8 +131,13 @@ describe('The examples on the page of a cluster type @repeatable', function () {
     cleanUps.push(shop.remove);
     const run = runnerIn(shop.cli);
     await platform.main.shell('echo logo > uploads/logo.png');
-    await followExample('docs/upsun-export.md', 'cluster-backup backup shop --mode export', run);
-    await followExample('docs/upsun-export.md', 'cluster-backup restore shop --dry-run', run);
+    const made = await followExample(
+      'docs/upsun.md',
+      'cluster-backup backup shop --mode export',
+      run,
+    );
+    const [BACKUP] = /\b[0-9A-Z]{26}\b/.exec(made) ?? assert.fail(made);
+    await followExample('docs/upsun.md', 'cluster-backup restore BACKUP --dry-run', run, { BACKUP });
   });
 
   it('work for Vault', async () => {

@@ -93,23 +93,23 @@ export async function followDisasterRecovery(disaster: Disaster): Promise<void> 
 function recoveryOf(cluster: Disaster['cluster']): string {
   switch (cluster.system) {
     case 'consul':
-      return printedBlock('docs/only-the-bucket.md', 'Consul', {
+      return printedBlock('docs/disaster-recovery.md', 'Consul', {
         'http://10.0.0.1:8500': cluster.address,
       });
     case 'nomad':
-      return printedBlock('docs/only-the-bucket.md', 'Nomad', {
+      return printedBlock('docs/disaster-recovery.md', 'Nomad', {
         'http://10.0.0.1:4646': cluster.address,
       });
     case 'kubernetes':
-      return printedBlock('docs/only-the-bucket.md', 'Kubernetes', {
+      return printedBlock('docs/disaster-recovery.md', 'Kubernetes', {
         'new-cluster.yaml': cluster.kubeconfig,
       });
     case 'swarm':
-      return printedBlock('docs/only-the-bucket.md', 'Docker Swarm', {
+      return printedBlock('docs/disaster-recovery.md', 'Docker Swarm', {
         'ssh://root@10.0.0.1': cluster.host,
       });
     case 'ucp':
-      return printedBlock('docs/only-the-bucket.md', 'UCP and MKE', {
+      return printedBlock('docs/disaster-recovery.md', 'UCP and MKE', {
         'ssh://root@10.0.0.1': cluster.host,
       });
   }

@@ -117,7 +117,7 @@ describe('Kubernetes volumes after the loss of the machine with the backups @rep
   it('come back from a bucket that may only be read, as the manual says', async () => {
     const at = machine('new', { ...readOnly, CLUSTER_BACKUP_CONFIG: '' });
     await mkdir(at.folder);
-    await runPrinted(at, linesOf(printedBlock('docs/only-the-bucket.md', 'Kubernetes')), {
+    await runPrinted(at, linesOf(printedBlock('docs/disaster-recovery.md', 'Kubernetes')), {
       's3://BUCKET/PREFIX': location,
       'new-cluster.yaml': cluster.kubeconfig,
     });

@@ -148,7 +148,7 @@ describe('Replacing the files of a claim, as the administrator of its namespace,
 
   it('is named as unfinished by a backup, which has the real replicas', async () => {
     // No pod shows the volume's node, and this user may not read the volume.
-    const annotate = printedBlock('docs/kubernetes-helper.md', 'Choose the node', {
+    const annotate = printedBlock('docs/kubernetes-volumes.md', 'Choose the node', {
       'kubectl ': '',
       'shop uploads': `${NAME} web`,
       'worker-2': 'node1',

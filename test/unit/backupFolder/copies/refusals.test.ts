@@ -101,7 +101,7 @@ describe('The refusal of a storage service', () => {
 
 describe('The documented addresses of storage services', () => {
   it('are valid', async () => {
-    const page = await readFile(join(repositoryRoot, 'docs', 'buckets.md'), 'utf8');
+    const page = await readFile(join(repositoryRoot, 'docs', 'copies.md'), 'utf8');
     const options = Array.from(page.matchAll(/^\|[^|]+\| `\?([^`]+)`/gm), ([, one]) => one);
     assert.ok(options.length >= 10);
     for (const one of options)

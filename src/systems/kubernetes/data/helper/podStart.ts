@@ -133,7 +133,7 @@ function containerError({ database }: HelperRequest, code: string, reason: strin
   if (!code.includes('Image'))
     return kubernetesErrors.helperFailed({
       message: `The helper's container can't start: ${reason}.`,
-      next: 'Give the helper what it needs in "claims.pod": see docs/kubernetes-helper.md.',
+      next: 'Give the helper what it needs in "claims.pod": see docs/kubernetes-volumes.md.',
     });
   if (database === undefined) return imageError(`The helper's image can't be pulled: ${reason}`);
   return kubernetesErrors.imageMissing({

@@ -20,7 +20,7 @@ export async function assertSetsOwners(helper: Helper, signal: AbortSignal): Pro
 /** What to do about the files that a helper could not read. */
 export function unreadAdvice({ isRoot, mayBeSquashed, hasSELinux }: Helper): string {
   if (hasSELinux)
-    return 'On nodes with SELinux, give the pod a fixed seLinuxOptions.level, which the helper then shares. See docs/kubernetes-helper.md.';
+    return 'On nodes with SELinux, give the pod a fixed seLinuxOptions.level, which the helper then shares. See docs/kubernetes-volumes.md.';
   if (mayBeSquashed)
     return 'If the storage squashes root, set runAsUser in "claims.pod" to the owner of the files.';
   return isRoot
