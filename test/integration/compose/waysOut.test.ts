@@ -84,7 +84,15 @@ describe('The printed ways out of an unfinished restore', () => {
     assert.match((await run('repair', 'shop', '--clean-up')).out, /is unfinished/);
     const other = new CliWorkspace(join(at.folder, 'other'), at.env);
     await other.configure({ shop: project.cluster });
-    const args = ['repair', 'shop', '--clean-up', '--config', other.config, '--passphrase-env', 'WORDS'];
+    const args = [
+      'repair',
+      'shop',
+      '--clean-up',
+      '--config',
+      other.config,
+      '--passphrase-env',
+      'WORDS',
+    ];
     const { code, out } = await other.run(args);
     assert.equal(code, 0);
 

@@ -16,7 +16,8 @@ const VERDICT_REASONS: Record<Exclude<VerdictReason['code'], ProtectionCode>, st
     'The address leads to another cluster than that of the backup, or to a rebuilt one',
   otherCluster: 'A location has the copies of another cluster with this name',
   rehearsalFailed: 'The [rehearsal](../rehearsals.md) of the backup has failed',
-  unfinishedRestore: 'A restore of data is running, or [did not finish](../restore.md#if-a-restore-stops-halfway)',
+  unfinishedRestore:
+    'A restore of data is running, or [did not finish](../restore.md#if-a-restore-stops-halfway)',
   halfRestored: 'The newest backup contains half-restored data',
   undated: 'The time of the backup is not known, or is in the future',
   overdue: 'A scheduled backup is [overdue](retention.md#when-backups-are-made)',

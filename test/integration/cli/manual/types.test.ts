@@ -137,7 +137,9 @@ describe('The examples on the page of a cluster type @repeatable', function () {
       run,
     );
     const [BACKUP] = /\b[0-9A-Z]{26}\b/.exec(made) ?? assert.fail(made);
-    await followExample('docs/upsun.md', 'cluster-backup restore BACKUP --dry-run', run, { BACKUP });
+    await followExample('docs/upsun.md', 'cluster-backup restore BACKUP --dry-run', run, {
+      BACKUP,
+    });
   });
 
   it('work for Vault', async () => {
