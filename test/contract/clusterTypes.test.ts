@@ -69,7 +69,7 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/commands/status/doctor.ts': ['vault'],
   'cli/doctor/check.ts': ['vault'],
   'cli/doctor/checkBackupFolder.ts': ['vault'],
-  'core/config/backupFolderField.ts': ['vault'],
+  'core/config/liftConfig.ts': ['vault'],
   'host/fs/errors.ts': ['vault'],
   // The error codes of earlier releases, which did not send the fix with the error.
   'core/earlierErrorFixes.ts': [

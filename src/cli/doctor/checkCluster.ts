@@ -167,7 +167,7 @@ async function checkRehearsalNeeds(
     const { message, next } = toErrorInfo(error);
     if (definition?.loadDatabases !== undefined && connection['databases'])
       return [{ state: 'ok', message: `Only the databases are rehearsed. ${message}`, next }];
-    return [{ state: policy?.drill === undefined ? 'ok' : 'warning', message, next }];
+    return [{ state: policy?.rehearse === undefined ? 'ok' : 'warning', message, next }];
   }
 }
 
@@ -205,7 +205,7 @@ function checkRehearsals(
   const next = `Run "${actionCommand('rehearse', name)}".`;
   if (last === undefined) {
     const message = 'No restore has been rehearsed yet.';
-    return [{ state: policy?.drill === undefined ? 'ok' : 'warning', message, next }];
+    return [{ state: policy?.rehearse === undefined ? 'ok' : 'warning', message, next }];
   }
   const check = { at: last.at, seconds: last.seconds };
   const when = ageText(last.at, now);
@@ -218,7 +218,7 @@ function checkRehearsals(
   const message =
     `The last restore rehearsal ${outcome} ${when}${took}. ${last.message ?? ''}`.trim();
   const isOverdue =
-    policy?.drill !== undefined && rehearsalState(policy, backups, now)?.isOverdue === true;
+    policy?.rehearse !== undefined && rehearsalState(policy, backups, now)?.isOverdue === true;
   return [
     isOverdue ? { ...check, state: 'warning', message, next } : { ...check, state: 'ok', message },
   ];

@@ -5,7 +5,7 @@ import { configOption } from '../configuration';
 import { SETUP_COMMAND } from '../../core/schedule/scheduleRunner';
 
 export const isScheduled = ({ policy }: ClusterConfig): boolean =>
-  !!policy?.schedules?.length || policy?.drill !== undefined;
+  !!policy?.schedules?.length || policy?.rehearse !== undefined;
 
 /**
  * Prints the command that starts the schedules of these clusters, if they have any.

@@ -9,7 +9,7 @@ import type { MemoryEntry, OpenProblem } from './clusterMemory';
 
 /** Whether the policy still asks for the work that an entry of the agent's memory is about. */
 export function isWanted(key: string, policy: PolicyConfig): boolean {
-  const { schedules = [], after = [], copies = [], drill, heartbeat } = policy;
+  const { schedules = [], after = [], copies = [], rehearse, heartbeat } = policy;
   const [, work, to] = /^(copy\w*) (.*)/s.exec(key) ?? [];
   if (to !== undefined)
     return copies.some(
@@ -20,7 +20,7 @@ export function isWanted(key: string, policy: PolicyConfig): boolean {
     ...(after.length === 0 ? ['hook'] : []),
     ...(hasRetentionLimits(policy) ? [] : ['prune', 'clock']),
     ...(heartbeat === undefined || schedules.length === 0 ? ['heartbeat'] : []),
-    ...(drill === undefined ? ['rehearsal'] : []),
+    ...(rehearse === undefined ? ['rehearsal'] : []),
   ];
   return !unwanted.includes(key);
 }

@@ -9,9 +9,9 @@ import {
   parseTree,
 } from 'jsonc-parser';
 import type { ListEdit } from '../ports';
-import { BACKUP_FOLDER_FIELDS, backupFolderFieldFor } from './backupFolderField';
 import { configErrors } from './configErrors';
 import type { Hook } from './hooks';
+import { spellingsOf } from './liftConfig';
 import type { PolicyConfig } from './policy';
 
 const EMPTY_CONFIG = `{
@@ -136,10 +136,10 @@ export function removeRow(text: string, cluster: string, list: JSONPath, row: un
 }
 
 export function setBackupFolder(text: string, cluster: string, folder: string): string {
-  const pathOf = (field: string) => ['clusters', cluster, field];
-  const written = BACKUP_FOLDER_FIELDS.filter((field) => nodeIn(text, pathOf(field)));
-  const fields = written.length > 0 ? written : [backupFolderFieldFor(text)];
-  return fields.reduce((now, field) => editConfig(now, pathOf(field), folder), text);
+  const paths = spellingsOf(['backupFolder']).map((path) => ['clusters', cluster, ...path]);
+  const written = paths.filter((path) => nodeIn(text, path));
+  const edited = written.length > 0 ? written : paths.slice(0, 1);
+  return edited.reduce((now, path) => editConfig(now, path, folder), text);
 }
 
 /** @throws `config.nameTaken`, and `config.invalid` if the file no longer has the cluster */

@@ -1,8 +1,8 @@
 import { findNodeAtLocation, getNodeValue, type JSONPath, parseTree } from 'jsonc-parser';
 import { defined } from '../util/defined';
-import { BACKUP_FOLDER_FIELDS } from './backupFolderField';
 import { configErrors } from './configErrors';
 import { editConfig, EDITED_FIELDS, type EditedField } from './edit';
+import { spellingsOf } from './liftConfig';
 import { type PolicyConfig, policySchema } from './policy';
 
 /** The editable fields that a cluster sets itself. The file's defaults apply to the others. */
@@ -34,7 +34,7 @@ export function readPolicy(text: string, cluster: string): WrittenPolicy {
   }
   const setIn = (field: string): SetIn => {
     const isSet = (parent: JSONPath) =>
-      namesOf(field).some((name) => valueAt(text, [...parent, name]) !== undefined);
+      spellingsOf([field]).some((path) => valueAt(text, [...parent, ...path]) !== undefined);
     if (isSet(['clusters', cluster])) return 'cluster';
     return isSet([]) ? 'file' : 'nobody';
   };
@@ -122,7 +122,7 @@ function editFields(text: string, path: JSONPath, before: object, after: object)
 /** Returns the offset of the field that applies to a cluster, or that of the cluster if the field is not set. */
 export function fieldOffset(text: string, cluster: string, field: string): number {
   const tree = parseTree(text);
-  const inFile = namesOf(field).map((name) => name.split('.'));
+  const inFile = spellingsOf(field.split('.'));
   const inCluster = inFile.map((path) => ['clusters', cluster, ...path]);
   for (const path of [...inCluster, ...inFile, ['clusters', cluster]]) {
     const node = tree && findNodeAtLocation(tree, path);
@@ -139,11 +139,6 @@ export function parsePolicy(value: unknown, subject: string): PolicyConfig {
   throw configErrors.invalid({
     message: `${subject} can't be read: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}.`,
   });
-}
-
-/** Returns the names under which a field can be written. */
-function namesOf(field: string): readonly string[] {
-  return BACKUP_FOLDER_FIELDS.includes(field) ? BACKUP_FOLDER_FIELDS : [field];
 }
 
 function valueAt(text: string, path: JSONPath): unknown {

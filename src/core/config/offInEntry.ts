@@ -1,6 +1,7 @@
 import { findNodeAtOffset, getNodePath, type Node } from 'jsonc-parser';
 import * as z from 'zod';
 import { tryParse } from '../util/catchErrors';
+import { liftedPath, spellingsOf } from './liftConfig';
 import { OFF_MARK, type OffSetting } from './offSettings';
 import { nodeAt } from './textFile';
 
@@ -23,8 +24,8 @@ export function offSettingsIn(text: string, entry: Node): OffSetting[] {
         return value === undefined ? [] : [{ path: [...path, 0], value }];
       }
       return Object.entries(objectSchema.safeParse(parse(`{${json}}`)).data ?? {})
-        .filter(([key]) => nodeAt(parent, [key]) === undefined)
-        .map(([key, value]) => ({ path: [...path, key], value }));
+        .map(([key, value]) => ({ path: liftedPath([...path, key]), value }))
+        .filter((setting) => !spellingsOf(setting.path).some((at) => nodeAt(entry, at)));
     },
   );
 }

@@ -8,8 +8,8 @@ import { expandHome } from '../util/home';
 import { CLUSTER_NAME_PATTERN } from '../model/model';
 import { canonicalPath, pathKey } from '../util/paths';
 import type { SystemDefinition } from '../ports';
-import { type BackupFolderSettings, writtenBackupFolder } from './backupFolderField';
 import { duplicateFieldProblems } from './duplicateFields';
+import { liftConfig, problemAsWritten, writtenPath } from './liftConfig';
 import { offSettingsIn } from './offInEntry';
 import type { OffSetting } from './offSettings';
 import { findDuplicateFields, lineCounter, nodeAt, parseJsonc } from './textFile';
@@ -130,11 +130,13 @@ interface ParseContext {
 
 function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
   const { tree, options, lineOf, report, warn } = reading;
-  const { clusters: entries, ...head } = getNodeValue(tree) as Record<string, unknown>;
+  const { clusters: entries, ...written } = getNodeValue(tree) as Record<string, unknown>;
+  const head = liftConfig(written);
   const headResult = defaultsSchema(options.systems).safeParse(head);
   if (!headResult.success) {
     const schema = configFileSchema(options.systems);
-    for (const { path, message } of schemaProblems(headResult.error, schema, head)) {
+    for (const problem of schemaProblems(headResult.error, schema, head)) {
+      const { path, message } = problemAsWritten(problem, written);
       const isCluster = path.length === 1 && hasSystem(head[String(path[0])]);
       const text = isCluster ? 'Move clusters into "clusters": {…}.' : message;
       report(offsetAt(tree, path), problemSentence({ path, message: text }));
@@ -154,7 +156,7 @@ function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
   const unusable = new Set(faults.map(({ cluster }) => cluster));
   for (const [name, entry] of Object.entries(entries as Record<string, unknown>)) {
     if (unusable.has(name)) continue;
-    const cluster = parseCluster(reading, withDrill(headResult.data as Defaults), name, entry);
+    const cluster = parseCluster(reading, headResult.data as Defaults, name, entry);
     const node = nodeAt(tree, ['clusters', name]);
     const off = node === undefined ? [] : offSettingsIn(reading.text, node);
     if (cluster !== undefined) clusters.push({ ...cluster, ...(off.length > 0 && { off }) });
@@ -182,22 +184,11 @@ function warnOfSharedFolders(
 }
 
 /** The file's settings for all of its clusters. */
-interface Defaults extends BackupFolderSettings {
+interface Defaults {
+  backupFolder?: string | undefined;
   encryption?: EncryptionConfig | undefined;
   copies?: z.infer<typeof copiesSchema> | undefined;
-  drill?: PolicyConfig['drill'];
   policy?: PolicyConfig | undefined;
-}
-
-/** Moves `policy.rehearse` to its released name. */
-function withDrill({ policy: written, ...settings }: Defaults): Defaults {
-  if (written === undefined) return settings;
-  const { rehearse, ...policy } = written;
-  return {
-    ...settings,
-    policy,
-    drill: rehearse ? { ...settings.drill, ...rehearse } : settings.drill,
-  };
 }
 
 function parseCluster(
@@ -235,41 +226,44 @@ function parseCluster(
     return undefined;
   }
   const schema = clusterSchema(system);
-  const parsed = schema.safeParse(entry);
+  const written = entry as Record<string, unknown>;
+  const lifted = liftConfig(written);
+  const parsed = schema.safeParse(lifted);
   if (!parsed.success) {
-    for (const problem of schemaProblems(parsed.error, schema, entry)) {
+    for (const found of schemaProblems(parsed.error, schema, lifted)) {
+      const problem = problemAsWritten(found, written);
       const offset = offsetAt(tree, ['clusters', name, ...problem.path]);
       report(offset, `Cluster "${name}": ${problemSentence(problem)}`, name);
     }
     return undefined;
   }
   const {
+    backupFolder: folder = defaults.backupFolder,
     encryption,
     copies = defaults.copies,
-    drill: clusterRehearsal,
     policy,
-  } = withDrill(parsed.data);
+  }: Defaults = parsed.data;
   const connection = Object.fromEntries(
     Object.entries(parsed.data).filter(([field]) => field in system.schema.shape),
   );
-  const folder = writtenBackupFolder(parsed.data) ?? writtenBackupFolder(defaults);
+  const { rehearse: ownRehearsal, ...ownPolicy } = policy ?? {};
+  const { rehearse: sharedRehearsal, ...sharedPolicy } = defaults.policy ?? {};
   // The file's default applies only to cluster types that can be rehearsed.
-  const mergedRehearsal = clusterRehearsal && { ...defaults.drill, ...clusterRehearsal };
-  const drill =
+  const rehearse =
     system.loadRehearsal === undefined || system.rehearsalCost
       ? undefined
-      : (mergedRehearsal ?? defaults.drill);
-  if (clusterRehearsal !== undefined && drill === undefined) {
-    const path = 'drill' in entry ? ['drill'] : ['policy', 'rehearse'];
+      : ((ownRehearsal && { ...sharedRehearsal, ...ownRehearsal }) ?? sharedRehearsal);
+  if (ownRehearsal !== undefined && rehearse === undefined) {
+    const path = writtenPath(['policy', 'rehearse'], written);
     const message = `Cluster "${name}": restores of ${system.title} can't be rehearsed here, so "${path.join('.')}" has no effect.`;
     warn(offsetAt(tree, ['clusters', name, ...path]), message, name);
   }
   const relatedSettings = {
     ...(copies && { copies: copies.map((copy) => resolveCopyTarget(copy, absolute)) }),
-    ...(drill && { drill }),
+    ...(rehearse && { rehearse }),
   };
-  const hasPolicy = policy ?? defaults.policy ?? copies ?? drill;
-  const mergedPolicy = hasPolicy && { ...defaults.policy, ...policy, ...relatedSettings };
+  const hasPolicy = policy ?? defaults.policy ?? copies;
+  const mergedPolicy = hasPolicy && { ...sharedPolicy, ...ownPolicy, ...relatedSettings };
   const reportTo = (to: Report, problem: SchemaProblem) => {
     const path = ['policy', ...problem.path];
     const node = nodeAt(tree, ['clusters', name, ...path]) ?? nodeAt(tree, path);

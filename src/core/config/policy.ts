@@ -163,12 +163,10 @@ export const policySchema = z
   })
   .describe('Schedules, retention, verification and notifications.');
 
-/** A policy, together with the other automatic settings of the cluster's entry. */
+/** A policy, together with the copy locations of the cluster's entry. */
 export type PolicyConfig = z.infer<typeof policySchema> & {
   /** The copy locations. Folders are absolute. */
   copies?: readonly CopyTarget[] | undefined;
-  /** How often the restore of the newest backup is rehearsed, and on which host. Default: this machine. */
-  drill?: { every: string; host?: string | undefined } | undefined;
 };
 
 /** A problem of a policy, with the path of its field: `['schedules', 0, 'interval']`. */

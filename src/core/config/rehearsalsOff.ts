@@ -1,4 +1,5 @@
 import { editConfig } from './edit';
+import { spellingsOf } from './liftConfig';
 import { OFF_MARK, settingName, settingText } from './offSettings';
 import type { ClusterConfig } from './parse';
 import { policySchema } from './policy';
@@ -9,7 +10,7 @@ import { nodeAt, parseJsonc } from './textFile';
  * user has to read its line.
  */
 export function rehearsalsOff({ off = [] }: Pick<ClusterConfig, 'off'>) {
-  const setting = off.find((one) => ['policy.rehearse', 'drill'].includes(settingName(one)));
+  const setting = off.find((other) => settingName(other) === 'policy.rehearse');
   const { data } = policySchema.shape.rehearse.safeParse(setting?.value);
   if (setting === undefined || data === undefined || data.host !== undefined) return undefined;
   return { setting, every: data.every };
@@ -24,8 +25,9 @@ export function withRehearsalsOn(
   const entry = tree && nodeAt(tree, ['clusters', config.name]);
   const found = rehearsalsOff(config);
   if (entry === undefined || found === undefined) return text;
-  const key = settingText(found.setting.path.at(-1));
-  const isComment = (line: string) => line.includes(`// ${key}:`) && line.includes(OFF_MARK);
+  const keys = spellingsOf(found.setting.path).map((path) => settingText(path.at(-1)));
+  const isComment = (line: string) =>
+    keys.some((key) => line.includes(`// ${key}:`)) && line.includes(OFF_MARK);
   const end = entry.offset + entry.length;
   const lines = text
     .slice(entry.offset, end)

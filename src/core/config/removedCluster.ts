@@ -2,6 +2,7 @@ import { getNodeValue } from 'jsonc-parser';
 import type { SystemDefinition } from '../ports';
 import { configErrors } from './configErrors';
 import { editConfig } from './edit';
+import { liftConfig } from './liftConfig';
 import { connectionFieldsOf } from './recoveredEntry';
 import { nodeAt, parseJsonc } from './textFile';
 
@@ -35,7 +36,7 @@ export function readEntry(text: string, name: string) {
   const node = entryNode(text, name);
   if (node?.type !== 'object') return undefined;
   const source = text.slice(node.offset, node.offset + node.length);
-  return { fields: JSON.parse(JSON.stringify(getNodeValue(node))) as Fields, source };
+  return { fields: liftConfig(JSON.parse(JSON.stringify(getNodeValue(node))) as Fields), source };
 }
 
 /**

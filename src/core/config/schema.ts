@@ -4,9 +4,9 @@ import { parseCopyAddress } from '../copies/copyAddress';
 import { lockSettingSchema } from '../model/copyLock';
 import { CLUSTER_NAME_PATTERN } from '../model/model';
 import type { SystemDefinition } from '../ports';
-import { backupFolderFields, refuseTwoBackupFolders } from './backupFolderField';
 import { folderProblem } from './folderProblem';
 import { interval } from './intervalField';
+import { EARLIER_FIELDS } from './liftConfig';
 import { policySchema, size } from './policy';
 import { secretReferenceSchema } from './secrets';
 
@@ -65,6 +65,19 @@ export const encryptionSchema = z
   });
 
 export type EncryptionConfig = z.infer<typeof encryptionSchema>;
+
+const backupFolder = z
+  .string()
+  .min(1)
+  .superRefine((text, context) => {
+    const message = folderProblem(text);
+    if (message !== undefined) context.addIssue({ code: 'custom', message });
+  })
+  .describe(
+    'Folder for the backups, on this machine or a mounted share. It can be relative to this file, and "~" is the home folder. ' +
+      'Default: your user data folder.',
+  )
+  .optional();
 
 const address = z
   .string()
@@ -135,13 +148,9 @@ function rehearsalConfigSchema(host: SystemDefinition['rehearsalHostSchema']) {
     );
 }
 
-/** Returns the field `policy`, and `drill`, which is the released name of its `rehearse`. */
-function policyFields(host: SystemDefinition['rehearsalHostSchema'], description: string) {
+function policyField(host: SystemDefinition['rehearsalHostSchema'], description: string) {
   const rehearse = rehearsalConfigSchema(host);
-  return {
-    policy: policySchema.extend({ rehearse }).optional().describe(description),
-    drill: rehearse.describe('The earlier name of "rehearse" in "policy", which overrides it.'),
-  };
+  return policySchema.extend({ rehearse }).optional().describe(description);
 }
 
 /** The schema of a cluster's entry. */
@@ -155,38 +164,34 @@ export function clusterSchema(system: SystemDefinition): z.ZodObject {
 const clusterSchemas = new WeakMap<SystemDefinition, z.ZodObject>();
 
 function buildClusterSchema(system: SystemDefinition): z.ZodObject {
-  return z
-    .strictObject({
-      system: z.literal(system.id).describe(system.title),
-      ...system.schema.shape,
-      ...backupFolderFields,
-      copies,
-      encryption: encryptionSchema.optional(),
-      ...policyFields(system.rehearsalHostSchema, policySchema.description ?? ''),
-    })
-    .superRefine(refuseTwoBackupFolders);
+  return z.strictObject({
+    system: z.literal(system.id).describe(system.title),
+    ...system.schema.shape,
+    backupFolder,
+    copies,
+    encryption: encryptionSchema.optional(),
+    policy: policyField(system.rehearsalHostSchema, policySchema.description ?? ''),
+  });
 }
 
 /** The settings of `cluster-backup.jsonc` that apply to all clusters. */
 export function defaultsSchema(systems: readonly SystemDefinition[]) {
-  return z
-    .strictObject({
-      $schema: z.string().optional(),
-      ...backupFolderFields,
-      encryption: encryptionSchema
-        .optional()
-        .describe(
-          'How backups are encrypted, unless a cluster has its own setting. Without any, backups are not encrypted, and are not copied to a bucket or remote.',
-        ),
-      copies: copies.describe(
-        'Locations to which backups are copied, unless a cluster has its own setting. Default: none.',
+  return z.strictObject({
+    $schema: z.string().optional(),
+    backupFolder,
+    encryption: encryptionSchema
+      .optional()
+      .describe(
+        'How backups are encrypted, unless a cluster has its own setting. Without any, backups are not encrypted, and are not copied to a bucket or remote.',
       ),
-      ...policyFields(
-        systems.find(({ rehearsalHostSchema }) => rehearsalHostSchema)?.rehearsalHostSchema,
-        'Schedules, retention, verification and notifications for all clusters. A cluster can override each field.',
-      ),
-    })
-    .superRefine(refuseTwoBackupFolders);
+    copies: copies.describe(
+      'Locations to which backups are copied, unless a cluster has its own setting. Default: none.',
+    ),
+    policy: policyField(
+      systems.find(({ rehearsalHostSchema }) => rehearsalHostSchema)?.rehearsalHostSchema,
+      'Schedules, retention, verification and notifications for all clusters. A cluster can override each field.',
+    ),
+  });
 }
 
 /** The whole of `cluster-backup.jsonc`. */
@@ -205,6 +210,14 @@ export function configFileSchema(systems: readonly SystemDefinition[]) {
 
 /** The JSON schema behind completion and validation in the editor. */
 export function configJsonSchema(systems: readonly SystemDefinition[]): string {
-  const schema = z.toJSONSchema(configFileSchema(systems), { io: 'input', target: 'draft-7' });
+  const schema = z.toJSONSchema(configFileSchema(systems), {
+    io: 'input',
+    target: 'draft-7',
+    // The editor neither suggests nor marks the fields that `liftConfig` renames.
+    override: ({ jsonSchema }) => {
+      if (jsonSchema.properties?.['backupFolder'] !== undefined)
+        jsonSchema.patternProperties = { [`^(${EARLIER_FIELDS.join('|')})$`]: {} };
+    },
+  });
   return `${JSON.stringify({ title: 'Cluster Backup', ...schema, allowComments: true, allowTrailingCommas: true }, null, 2)}\n`;
 }

@@ -3,10 +3,11 @@ import * as z from 'zod';
 import type { SystemDefinition } from '../ports';
 import { defined } from '../util/defined';
 import { MASK, maskSharePasswords } from '../util/redact';
+import { liftConfig } from './liftConfig';
 import { withSetting } from './offInEntry';
 import type { ClusterConfig } from './parse';
 
-/** The name of the encrypted file in a cluster's folder. Earlier versions ignore hidden files. */
+/** The name of the encrypted file in a cluster's folder. */
 export const CONFIGURATION_FILE = '.configuration';
 /** Its name at a location that also has the copies of another backup folder. */
 export const configurationFileOf = (folderId: string): string =>
@@ -19,7 +20,7 @@ export const storedConfigurationSchema = z.object({
   written: z.iso.datetime(),
   /** The ID of the backup folder. */
   vault: z.string().optional(),
-  entry: z.record(z.string(), z.unknown()),
+  entry: z.record(z.string(), z.unknown()).transform(liftConfig),
 });
 export type StoredConfiguration = z.infer<typeof storedConfigurationSchema>;
 
@@ -28,8 +29,7 @@ export function storedEntryOf(
   config: ClusterConfig,
   system: SystemDefinition,
 ): Record<string, unknown> {
-  const { copies, drill, ...rest } = config.policy ?? {};
-  const policy = { ...rest, ...defined({ rehearse: drill }) };
+  const { copies, ...policy } = config.policy ?? {};
   const isDefault = ([field, value]: [string, unknown]) =>
     isDeepStrictEqual(z.safeParse(system.schema.shape[field] as z.ZodType, undefined).data, value);
   const entry = {

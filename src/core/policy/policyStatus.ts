@@ -234,9 +234,9 @@ function rehearsalLines(
   past: readonly PolicyBackup[],
   now: Date,
 ): PolicyStatusLine[] {
-  const { drill } = policy;
+  const { rehearse } = policy;
   const state = rehearsalState(policy, past, now);
-  if (state === undefined || drill === undefined) return [];
+  if (state === undefined || rehearse === undefined) return [];
   const { last, isOverdue } = state;
   if (last?.rehearsed?.isGood === false) {
     const text = `The restore rehearsal of the backup made ${utcTimeText(last.created)} failed.`;
@@ -244,7 +244,7 @@ function rehearsalLines(
     return [{ severity: 'bad', code: 'rehearsalFailed', text, ...nextStep(next), id: last.id }];
   }
   if (!isOverdue) return [];
-  const text = `A restore rehearsal is overdue. The configuration requires one ${formatIntervalText(drill.every)}.`;
+  const text = `A restore rehearsal is overdue. The configuration requires one ${formatIntervalText(rehearse.every)}.`;
   const next = advise`${CHECK_RUNNER} Or run ${commandPart('rehearse', 'CLUSTER')}.`;
   return [{ severity: 'warning', code: 'rehearsalOverdue', text, ...nextStep(next) }];
 }

@@ -23,7 +23,7 @@ export function rehearsalState(
   backups: readonly PolicyBackup[],
   now: Date,
 ): RehearsalState | undefined {
-  const every = policy.drill && parseInterval(policy.drill.every, 'backupFolder');
+  const every = policy.rehearse && parseInterval(policy.rehearse.every, 'backupFolder');
   if (every === undefined) return undefined;
   const time = now.getTime();
   const past = backups.filter(({ created }) => created <= time).sort(newerFirst);

@@ -15,7 +15,7 @@ export interface DatabaseSource {
   open: () => Promise<Readable>;
   /** The repositories of an incremental backup. */
   data: DataReader | undefined;
-  /** The cluster's entry, parsed by its schema, and its `drill.host`. */
+  /** The cluster's entry, parsed by its schema, and its `policy.rehearse.host`. */
   cluster: { name: string; system: string; connection: unknown; host: string | undefined };
   env: Readonly<Record<string, string | undefined>>;
   /** The user's state folder. */

@@ -348,7 +348,7 @@ export interface SystemDefinition {
   noRehearsalAdvice?: string;
   /** Shown and enforced when a new passphrase is entered. */
   passphraseRule?: PassphraseRule;
-  /** The schema of `drill.host`, if a rehearsal can run on another machine. */
+  /** The schema of `policy.rehearse.host`, if a rehearsal can run on another machine. */
   rehearsalHostSchema?: z.ZodType<string | undefined>;
   /** Loads the heavy part. */
   load(): Promise<AdapterFactory>;

@@ -2,7 +2,7 @@ import { listText } from '../../text/figures';
 import { OFF_MARK, type OffSetting, settingName } from '../config/offSettings';
 
 /** They decide neither what is backed up nor where it is copied. */
-const WITHOUT_EFFECT = /^(drill|policy\.(notices|rehearse)|encryption\..*|(incremental\.)?image)$/;
+const WITHOUT_EFFECT = /^(policy\.(notices|rehearse)|encryption\..*|(incremental\.)?image)$/;
 
 /** The verdict's reason while backups lack what the lost machine's settings asked for. */
 export function settingsOffReason(off: readonly OffSetting[] = []) {

@@ -63,7 +63,7 @@ export async function lookAtContents(caller: SetupCaller, before: NewCluster): P
   const { incremental, rehearsesWeekly } = measured.entry;
   // Large data is also complete in one file, so it is no reason for a download.
   const wantsIncremental = needsRestic && (hasClaims || !lacksRestic);
-  const wantsRehearsal = Boolean(databases?.length) && policy?.drill === undefined;
+  const wantsRehearsal = Boolean(databases?.length) && policy?.rehearse === undefined;
   return withEntry(
     { ...measured, seen: { ...measured.seen, lacksRestic } },
     {

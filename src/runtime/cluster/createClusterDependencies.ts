@@ -36,7 +36,7 @@ export function withClusterDependencies<T>(
     if (definition.loadDatabases) {
       const { name, system, connection } = cluster.connected;
       // The Docker engine for rehearsals also runs the temporary servers from which single tables are read.
-      const host = cluster.config?.policy?.drill?.host;
+      const host = cluster.config?.policy?.rehearse?.host;
       deps.databaseHost = { cluster: { name, system, connection, host }, env, state };
       // Plans keep encrypted tables on disk for their restores. A plan that was never carried out leaves them behind.
       const { SealedFolders } = await import('../../host/state/sealedFiles');

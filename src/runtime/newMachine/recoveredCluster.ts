@@ -1,5 +1,4 @@
 import { dirname, join } from 'node:path';
-import { backupFolderFieldFor } from '../../core/config/backupFolderField';
 import { configErrors } from '../../core/config/configErrors';
 import { type ClusterConfig, parseConfig } from '../../core/config/parse';
 import { addRecoveredCluster, type SortedEntry, sortEntry } from '../../core/config/recoveredEntry';
@@ -85,7 +84,7 @@ export function withRecoveredCluster(
       system: system.id,
       ...settings,
       ...connection,
-      ...defined({ [backupFolderFieldFor(before)]: backupFolder, encryption }),
+      ...defined({ backupFolder, encryption }),
       copies,
     };
     const added = addRecoveredCluster(before, name, entry, comments);

@@ -44,7 +44,7 @@ export async function databaseSourceOf(
     report,
     open: () => openHead(stored, keys, { ...context, progress: () => undefined }),
     data: report.incremental && (await stored.openData?.(keys)),
-    cluster: { name, system, connection, host: policy?.drill?.host },
+    cluster: { name, system, connection, host: policy?.rehearse?.host },
     env,
     state,
   };

@@ -285,7 +285,7 @@ async function restoreIntoSystem(
 
 /** Returns the configured host for rehearsals, with the cluster's connection but without its secrets. */
 function rehearsalHostOf(config: RehearsedCluster | undefined): RehearsalHost | undefined {
-  const host = config?.policy?.drill?.host;
+  const host = config?.policy?.rehearse?.host;
   if (config === undefined || host === undefined) return undefined;
   const { name, system, connection } = config;
   return { host, cluster: { name, system, connection, secrets: {} } };

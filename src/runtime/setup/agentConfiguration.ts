@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { parse } from 'jsonc-parser';
 import * as z from 'zod';
-import { writtenBackupFolder } from '../../core/config/backupFolderField';
+import { liftConfig } from '../../core/config/liftConfig';
 import type { AgentCluster } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import {
@@ -217,16 +217,12 @@ export async function findMissingSecrets(
 
 const optionalString = z.string().min(1).optional().catch(undefined);
 const optionalRecord = z.record(z.string(), z.unknown()).optional().catch(undefined);
-const optionalFolder = { backupFolder: optionalString, vault: optionalString };
-const entryShape = z.object({
-  system: optionalString,
-  ...optionalFolder,
-  policy: optionalRecord,
-});
-const fileShape = z.object({
-  ...optionalFolder,
-  policy: optionalRecord,
-  clusters: z.record(z.string(), entryShape.catch({})).catch({}),
+const settingsShape = z
+  .record(z.string(), z.unknown())
+  .transform(liftConfig)
+  .pipe(z.object({ system: optionalString, backupFolder: optionalString, policy: optionalRecord }));
+const clustersShape = z.object({
+  clusters: z.record(z.string(), settingsShape.catch({})).catch({}),
 });
 
 /**
@@ -242,10 +238,10 @@ async function readInvalidEntry(
 ): Promise<ClusterConfig | undefined> {
   const text = (await readConfigText(file))?.text ?? '';
   const read: unknown = parse(text, [], { allowTrailingComma: true });
-  const { clusters, ...defaults } = fileShape.parse(read);
-  const entry = clusters[name] ?? {};
+  const defaults = settingsShape.parse(read);
+  const entry = clustersShape.parse(read).clusters[name] ?? {};
   if (entry.policy === undefined && defaults.policy === undefined) return undefined;
-  const backupFolder = writtenBackupFolder(entry) ?? writtenBackupFolder(defaults);
+  const backupFolder = entry.backupFolder ?? defaults.backupFolder;
   const system = options.systems.find(({ id }) => id === entry.system);
   return {
     name,
@@ -268,7 +264,7 @@ export function validPolicyOrNotices(
   system: SystemDefinition | undefined,
 ): PolicyConfig {
   // The schema lacks these, and without its schedules an overdue cluster would look restorable.
-  const { copies: _, drill: __, rehearse: ___, ...ownFields } = rawPolicy;
+  const { copies: _, rehearse: __, ...ownFields } = rawPolicy;
   const parsed = policySchema.safeParse(ownFields);
   if (parsed.success && (system === undefined || policyErrors(parsed.data, system).length === 0)) {
     return parsed.data;

@@ -1,5 +1,4 @@
-import { parse } from 'jsonc-parser';
-import { BACKUP_FOLDER_FIELDS } from '../../core/config/backupFolderField';
+import { readEntry } from '../../core/config/removedCluster';
 import { clusterNameProblem } from '../../core/model/model';
 import type { SystemDefinition } from '../../core/ports';
 import { systemById } from '../../systems/registry';
@@ -80,15 +79,12 @@ function buildCompanionEntry(
   mainName: string,
   { definition, fields }: Companion,
 ): Record<string, unknown> {
-  const document = parse(text) as {
-    clusters?: Record<string, Record<string, unknown>>;
-  };
-  const mainEntry = document.clusters?.[mainName] ?? {};
+  const mainEntry = readEntry(text, mainName)?.fields ?? {};
   const inherit = (field: string, value: unknown): [string, unknown] => [
     field,
     mainEntry[field] ?? value,
   ];
-  const common = [...BACKUP_FOLDER_FIELDS, 'encryption'].filter((field) => field in mainEntry);
+  const common = ['backupFolder', 'encryption'].filter((field) => field in mainEntry);
   return {
     system: definition.id,
     ...Object.fromEntries(Object.entries(fields).map(([field, value]) => inherit(field, value))),

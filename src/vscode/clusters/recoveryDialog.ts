@@ -13,7 +13,6 @@ const MAX_LISTED_BACKUPS = 10;
 
 const OFF_WORDS = new Map([
   ['policy.rehearse', 'rehearsals'],
-  ['drill', 'rehearsals'],
   ['policy.before', 'hooks'],
   ['policy.after', 'hooks'],
   ['policy.heartbeat', 'the heartbeat'],

@@ -23,9 +23,8 @@ const timeString = text.refine((value) => time.safeParse(Date.parse(value)).succ
 const clusterPolicySchema = z
   .looseObject({
     copies: z.array(z.looseObject({ to: text })).optional(),
-    drill: z.looseObject({ every: text }).optional(),
   })
-  .refine(({ copies: _, drill: __, ...policy }) => policySchema.safeParse(policy).success);
+  .refine(({ copies: _, ...policy }) => policySchema.safeParse(policy).success);
 
 const clusterConfigSchema = z.looseObject({
   name: text.regex(CLUSTER_NAME_PATTERN),

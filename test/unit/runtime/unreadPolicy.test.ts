@@ -5,7 +5,7 @@ describe('The policy of a cluster whose configuration has a mistake', () => {
   it('keeps its schedules if it has copies or rehearsals, so that a backup can be overdue', () => {
     const schedules = [{ interval: '1d', count: 14 }];
     const weekly = { every: '1w' };
-    for (const more of [{ copies: [{ to: '/nas' }] }, { drill: weekly }, { rehearse: weekly }])
+    for (const more of [{ copies: [{ to: '/nas' }] }, { rehearse: weekly }])
       assert.deepEqual(validPolicyOrNotices({ schedules, ...more }, undefined), { schedules });
   });
 });

@@ -83,12 +83,12 @@ export function agentRequirements(
     const system = systems.find(({ id }) => id === cluster.system);
     if (system === undefined) continue;
     usedSystems.add(system);
-    const { drill } = cluster.policy ?? {};
+    const { rehearse } = cluster.policy ?? {};
     // A weekly rehearsal of databases is the default, and must not cost the unit its restrictions.
     const hasDatabases = system.loadDatabases !== undefined && !!cluster.connection['databases'];
-    if (drill && drill.host === undefined && system.rehearsalNeedsRoot && !hasDatabases)
+    if (rehearse && rehearse.host === undefined && system.rehearsalNeedsRoot && !hasDatabases)
       rehearsesAsRoot = true;
-    if (drill && system.rehearsalUsesNamespaces) isolatesRehearsals = true;
+    if (rehearse && system.rehearsalUsesNamespaces) isolatesRehearsals = true;
     files.push(...keyAndCertificatePaths(cluster, system));
     for (const path of mailCaFiles(cluster))
       if (!isInHome(path)) files.push(resolve(dirname(cluster.file), path));

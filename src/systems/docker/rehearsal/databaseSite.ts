@@ -47,7 +47,7 @@ type Saved = SavedDatabase & {
   readFiles(place: string): AsyncIterable<Buffer>;
 };
 
-/** Starts databases on the engine in `drill.host`, or else on the cluster's own engines. */
+/** Starts databases on the engine in `policy.rehearse.host`, or else on the cluster's own engines. */
 export const dockerDatabases = temporaryDatabases(openSite, findLiveTargets);
 
 async function openSite(from: DatabaseSource, context: RunContext): Promise<DatabaseSite<Saved>> {

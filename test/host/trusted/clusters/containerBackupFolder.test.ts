@@ -51,7 +51,7 @@ describe('A cluster in a container with no backup folder configured @repeatable'
     assert.equal(first.backups.length, 1);
     assert.equal(await readFile(join(backupFolder, '.gitignore'), 'utf8'), '*\n');
     const text = await readFile(join(workspaceFolder(), 'cluster-backup.jsonc'), 'utf8');
-    assert.match(text, /"vault":\s*"\.\/\.cluster-backup"/);
+    assert.match(text, /"backupFolder":\s*"\.\/\.cluster-backup"/);
     assert.deepEqual((await ask({})).asked, []);
   });
 
@@ -59,6 +59,6 @@ describe('A cluster in a container with no backup folder configured @repeatable'
     const { backupFolder } = services.machines.local.folders;
     assert.equal((await ask({ picks: ['This Container'] })).backupFolder, backupFolder);
     const text = await readFile(join(workspaceFolder(), 'cluster-backup.jsonc'), 'utf8');
-    assert.match(text, /"vault":\s*"~\/\.local\/share\/cluster-backup\/vault"/);
+    assert.match(text, /"backupFolder":\s*"~\/\.local\/share\/cluster-backup\/vault"/);
   });
 });

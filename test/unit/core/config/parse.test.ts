@@ -215,7 +215,7 @@ describe('cluster-backup.jsonc', () => {
         }
       }`);
       assert.deepEqual(
-        clusters.map(({ policy }) => policy?.drill),
+        clusters.map(({ policy }) => policy?.rehearse),
         [{ every: '1w', host: 'ssh://test-box' }],
       );
       assert.deepEqual(
@@ -224,7 +224,7 @@ describe('cluster-backup.jsonc', () => {
       );
     });
 
-    it('reads "rehearse" in the policy as "drill"', () => {
+    it('merges "rehearse" in the policies of the file and the cluster', () => {
       const { clusters, problems } = parse(`{
         "policy": { "rehearse": { "every": "1M", "host": "ssh://test-box" } },
         "clusters": {
@@ -234,7 +234,7 @@ describe('cluster-backup.jsonc', () => {
       }`);
       assert.deepEqual(
         clusters.map(({ policy }) => policy),
-        [{ drill: { every: '1w', host: 'ssh://test-box' } }],
+        [{ rehearse: { every: '1w', host: 'ssh://test-box' } }],
       );
       assert.equal(problems[0]?.cluster, 'b');
     });

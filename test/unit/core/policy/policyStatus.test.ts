@@ -82,7 +82,7 @@ describe('the policy status of a cluster', () => {
   });
 
   it('is bad after a failed rehearsal, and a warning if one is overdue', () => {
-    const drilled = { drill: { every: '1w' } };
+    const drilled = { rehearse: { every: '1w' } };
     const rehearsed = (at: string, isGood = true) => ({
       ...madeAt('2026-11-01'),
       rehearsed: { at: Date.parse(at), isGood },

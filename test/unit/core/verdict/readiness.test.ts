@@ -25,10 +25,7 @@ function codesOf(backups: PolicyBackup[], policy?: PolicyConfig, observed?: Obse
 describe('The verdict after a recovery', () => {
   it('is at risk only for settings that decide what is backed up or copied', () => {
     const isAtRisk = (...path: string[]) => settingsOffReason([{ path, value: 1 }]) !== undefined;
-    assert.deepEqual(
-      [isAtRisk('copies'), isAtRisk('drill'), isAtRisk('policy', 'rehearse')],
-      [true, false, false],
-    );
+    assert.deepEqual([isAtRisk('copies'), isAtRisk('policy', 'rehearse')], [true, false]);
   });
 });
 

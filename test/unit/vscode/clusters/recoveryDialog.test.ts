@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { storedConfigurationSchema } from '../../../../src/core/config/storedEntry';
 import { parseConfig } from '../../../../src/core/config/parse';
 import { rehearsalsOff, withRehearsalsOn } from '../../../../src/core/config/rehearsalsOff';
 import type { ClusterAtLocation } from '../../../../src/runtime/newMachine/findClusters';
@@ -21,7 +22,11 @@ function recover(fields: object, isTest = false) {
   const backups = [{ id: 'A', created: Date.now(), bytes: 2000 }];
   const found = { name: 'shop', system: 'docker', backups, restorable: 'A' } as ClusterAtLocation;
   const entry = { system: 'docker', host: 'unix:///run/shop.sock', databases: true, ...fields };
-  const stored = { version: 1 as const, written: new Date().toISOString(), entry };
+  const stored = storedConfigurationSchema.parse({
+    version: 1,
+    written: new Date().toISOString(),
+    entry,
+  });
   const proposed = proposeCluster('s3://backups/clusters', found, { stored, publicKey: undefined });
   const { connection } = proposed;
   const encryption = { passphrase: { secret: 'shop.passphrase' } };
@@ -71,7 +76,7 @@ describe('a recovery in the editor', () => {
         defaultBackupFolder: '/backups',
       });
       assert.deepEqual(problems, []);
-      assert.deepEqual(clusters[0]?.policy?.drill, weekly);
+      assert.deepEqual(clusters[0]?.policy?.rehearse, weekly);
       assert.deepEqual(
         clusters[0].off?.map(({ path }) => path),
         [['policy', 'before']],

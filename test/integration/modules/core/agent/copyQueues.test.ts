@@ -143,7 +143,7 @@ describe('the agent’s copies', () => {
   });
 
   it('come with rehearsals, which use the newest good backup when due and report a failure', async () => {
-    const DRILLED = { manualCount: 5, drill: { every: '1w' } };
+    const DRILLED = { manualCount: 5, rehearse: { every: '1w' } };
     world.add('a', DRILLED, [madeAt('2026-11-12'), madeAt('2026-11-13')]);
     const young = { at: Date.parse('2026-11-20'), isGood: true };
     world.add('b', DRILLED, [{ ...madeAt('2026-11-12'), rehearsed: young }]);

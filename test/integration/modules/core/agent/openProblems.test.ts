@@ -51,7 +51,7 @@ const PROBLEMS: Record<string, [EventKind, PolicyConfig, Switch]> = {
   prune: ['pruneFailed', HOURLY, failing('prune')],
   copy: ['copyFailed', { ...HOURLY, copies: [{ to: '/nas' }] }, failing('copy')],
   verification: ['checkFailed', { verify: { every: '30m' } }, failing('check')],
-  rehearsal: ['rehearsalFailed', { drill: { every: '1w' } }, failing('rehearse')],
+  rehearsal: ['rehearsalFailed', { rehearse: { every: '1w' } }, failing('rehearse')],
   hook: [
     'hookFailed',
     { ...HOURLY, after: [{ command: ['ping'] }] },
@@ -351,7 +351,7 @@ describe('open problems', () => {
   });
 
   it('are solved by a later rehearsal or verification of another process', async () => {
-    const world = worldWith({ drill: { every: '1w' }, verify: { every: '1h' } });
+    const world = worldWith({ rehearse: { every: '1w' }, verify: { every: '1h' } });
     world.backups.set('prod', [NINE]);
     world.fails.rehearse.push(BROKEN);
     world.fails.check.push(BROKEN);

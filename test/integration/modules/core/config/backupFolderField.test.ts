@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import Ajv from 'ajv';
-import { backupFolderFieldFor } from '../../../../../src/core/config/backupFolderField';
-import { addCluster } from '../../../../../src/core/config/edit';
+import { setBackupFolder } from '../../../../../src/core/config/edit';
 import { fieldOffset, readPolicy } from '../../../../../src/core/config/editPolicy';
 import { parseConfig } from '../../../../../src/core/config/parse';
 import { configJsonSchema } from '../../../../../src/core/config/schema';
@@ -57,10 +56,11 @@ describe('the backup folder in a configuration', () => {
     assert.deepEqual(parse(textOf({ backupFolder: './a', vault: './a' })).problems, []);
   });
 
-  it('is written as "backupFolder" into new files, and as "vault" into files of earlier versions', () => {
-    const created = addCluster('', 'prod', { system: 'consul' });
-    assert.equal(backupFolderFieldFor(created), 'backupFolder');
-    assert.equal(backupFolderFieldFor(textOf({ backupFolder: './a' })), 'backupFolder');
-    assert.equal(backupFolderFieldFor(textOf({})), 'vault');
+  it('is changed under the name that it has, and added as "backupFolder"', () => {
+    const changed = (entry: object): unknown =>
+      JSON.parse(setBackupFolder(textOf({ vault: './all' }, entry), 'prod', './b'));
+    const expected = (entry: object): unknown => JSON.parse(textOf({ vault: './all' }, entry));
+    assert.deepEqual(changed({}), expected({ backupFolder: './b' }));
+    assert.deepEqual(changed({ vault: './a' }), expected({ vault: './b' }));
   });
 });
