@@ -2,7 +2,9 @@ import { dirname } from 'node:path';
 import * as z from 'zod';
 import { rename, rm } from '../host/fs/retryingFs';
 import { toErrorInfo } from '../core/errors';
-import { manifestSchema, NEWEST_MANIFEST_VERSION } from '../core/model/manifest';
+import { NEWEST_MANIFEST_VERSION } from '../core/model/formatVersions';
+import { liftManifest } from '../core/model/liftManifest';
+import { manifestSchema } from '../core/model/manifest';
 import type { Manifest } from '../core/model/model';
 import type { BackupFolderProblem } from '../core/ports';
 import { backupFolderErrors } from '../host/fs/errors';
@@ -33,7 +35,7 @@ export function expectManifests(count: number): void {
 }
 
 /**
- * Parses a manifest. Returns a problem unless it is valid and belongs to exactly this file. @param cluster the name of
+ * Parses the manifest of any release. Returns a problem unless it is valid and belongs to exactly this file. @param cluster the name of
  * the folder that contains it
  */
 export function parseManifest(
@@ -63,7 +65,7 @@ export function parseManifest(
     const issue = parsed.error.issues[0];
     return damaged(`is not valid: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);
   }
-  const manifest = parsed.data;
+  const manifest = liftManifest(parsed.data);
   if (manifest.file !== file || !isPlainName(manifest.file)) {
     return damaged(`is next to "${file}", but belongs to another file`);
   }

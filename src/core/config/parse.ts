@@ -137,7 +137,7 @@ function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
     const schema = configFileSchema(options.systems);
     for (const problem of schemaProblems(headResult.error, schema, head)) {
       const { path, message } = problemAsWritten(problem, written);
-      const isCluster = path.length === 1 && hasSystem(head[String(path[0])]);
+      const isCluster = path.length === 1 && hasSystem(written[String(path[0])]);
       const text = isCluster ? 'Move clusters into "clusters": {…}.' : message;
       report(offsetAt(tree, path), problemSentence({ path, message: text }));
     }

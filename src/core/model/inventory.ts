@@ -35,7 +35,7 @@ const amountSchema = z.object({
   needs: ids.optional(),
   /** It is deleted as a matter of course, like an old image. So it is not missed when it is gone. */
   isTransient: z.boolean().optional(),
-  /** Only in backups of earlier releases: a server's files were left out, and its dump's tables are counted instead. */
+  /** A server's files were left out, and its dump's tables are counted instead. */
   isDumped: z.boolean().optional(),
   /** A server's files were left out, and the copy that it has made of them counts as one file. */
   isCopied: z.boolean().optional(),

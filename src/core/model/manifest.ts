@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { adviceSchema } from '../adviceSchema';
 import { copyLockSchema } from './copyLock';
+import { MANIFEST_VERSIONS } from './formatVersions';
 import { incrementalDataSchema } from './incrementalData';
 import { maskSharePasswords } from '../util/redact';
 import { inventorySchema } from './inventory';
@@ -64,12 +65,9 @@ const encryptionSchema = z.object({
   keyIds: z.array(z.string()).optional(),
 });
 
-/** The newest version of a manifest that can be read. */
-export const NEWEST_MANIFEST_VERSION = 14;
-
 export const manifestSchema = z.object({
-  /** Each new version of a format has one. See `SnapshotReport.manifestVersion`. */
-  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, NEWEST_MANIFEST_VERSION]),
+  /** Each new version of a format has one. Ask `featuresOf` what it means. */
+  version: z.literal(MANIFEST_VERSIONS),
   /** ULID. */
   id: backupId,
   /** The IDs of the files that this one replaced when the backup was re-encrypted or renamed. */

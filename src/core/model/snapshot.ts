@@ -152,10 +152,7 @@ export interface SnapshotReport {
   /** Format id, e.g. `consul`. */
   format: string;
   identity: NonNullable<Manifest['snapshot']>;
-  /**
-   * The version for its manifest; default 1. Releases that read only version 1 would record this snapshot as damaged.
-   * They leave a backup with a newer manifest alone.
-   */
+  /** The version for its manifest; default 1. See `featuresOf`. */
   manifestVersion?: Manifest['version'];
   /** What a partial or incomplete backup says about itself, for the manifest of an imported file. */
   leftOut?: Pick<Manifest, 'scope' | 'incomplete' | 'gaps' | 'folders' | 'halfRestored'>;

@@ -7,20 +7,6 @@ export interface RehearsedBackup {
   rehearsed?: PolicyBackup['rehearsed'];
 }
 
-/** Their dump is the server's own file, so no statements have to run again. */
-const DUMPED_AS_FILE = /Redis|Valkey|SQLite/;
-
-/** Returns what a backup lacks. Earlier releases stored only the dump of a server, and did not count that as a lack. */
-export function lacksOf(inventory: Partial<Inventory> = {}): Lack[] {
-  const { databases = [], lacking = [] } = inventory;
-  const problem = 'This backup was made without the files.';
-  const dumps = databases
-    .filter(({ id, state }) => state === 'dumped' && inventory.stored?.[id]?.isDumped === true)
-    .filter(({ title }) => !DUMPED_AS_FILE.test(title))
-    .map(({ id, title }) => ({ id, cause: 'dumpOnly', detail: title, problem }));
-  return [...lacking, ...dumps];
-}
-
 /** For `dumpOnly`, returns the last rehearsal of any backup that had only a dump of the same place. */
 export function lastRehearsalOf(
   { id, cause }: Lack,
@@ -28,7 +14,7 @@ export function lastRehearsalOf(
 ): Lack['rehearsed'] {
   if (cause !== 'dumpOnly') return undefined;
   const results = backups.flatMap(({ inventory, rehearsed }) => {
-    const same = lacksOf(inventory).find((lack) => lack.id === id && lack.cause === cause);
+    const same = inventory?.lacking?.find((lack) => lack.id === id && lack.cause === cause);
     if (same === undefined) return [];
     if (!rehearsed || (rehearsed.isGood && !hasLoaded(rehearsed.databases, id)))
       return same.rehearsed ?? [];

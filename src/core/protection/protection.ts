@@ -18,7 +18,7 @@ import {
   type ProtectionReason,
   UNDUMPED,
 } from './reasons';
-import { lacksOf, unprovedLacks, type RehearsedBackup } from './dumpProof';
+import { unprovedLacks, type RehearsedBackup } from './dumpProof';
 import { lossReason, type KeptLoss } from './lossReasons';
 import { isObjectsId } from './lostObjects';
 import { hasPattern, widerFields, type Selection } from './selection';
@@ -96,7 +96,7 @@ export function protectionOf(
       .flatMap(({ label, text, ids = [CLUSTER_ID], ...gap }) =>
         unprotected(ids, { code, label, text, ...pickNextStep(gap), fixes: GAP_FIXES[code] }),
       );
-  const lacks = unprovedLacks(lacksOf(backup.inventory), backups);
+  const lacks = unprovedLacks(backup.inventory?.lacking ?? [], backups);
   const problems = [
     ...gapsWith('stopped'),
     ...losses.filter(({ reason }) => reason !== undefined),

@@ -12,7 +12,6 @@ import {
 import { PERMISSION_FIELDS, PERMISSIONS } from '../config/permissions';
 import type { Inventory, Lack, LackCause, Loss } from '../model/inventory';
 import { isDumpId } from '../model/dumpId';
-import { lacksOf } from './dumpProof';
 import { commandText, type FixAction } from '../fixAction';
 
 export type ProtectionCode =
@@ -65,7 +64,7 @@ export function acknowledgeCause(
   ids: readonly string[],
   cause: string,
 ): FixAction<'acknowledge'> {
-  const all = [...(inventory?.lost ?? []), ...lacksOf(inventory)];
+  const all = [...(inventory?.lost ?? []), ...(inventory?.lacking ?? [])];
   const hasOther = all.some((other) => other.cause !== cause && ids.includes(other.id));
   return { type: 'acknowledge', ids, cause: hasOther ? cause : undefined };
 }

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { dumpWalker } from '../../archives/tar/fileWalker';
 import { walkerOfChecker } from '../../core/contents/checkedWalk';
+import { SOME_TABLES_VERSION } from '../../core/model/formatVersions';
 import type { DumpTables, TablesByServer } from '../../core/model/snapshot';
 import { databasePath, tablePath, type DumpShape } from '../../core/model/tablePaths';
 import type {
@@ -80,7 +81,7 @@ class TablesChecker implements SnapshotChecker {
     const { extracts = [], answers = {} } = head ?? {};
     return {
       format: TABLES_KIND.id,
-      manifestVersion: 10,
+      manifestVersion: SOME_TABLES_VERSION,
       identity: defined({ time: head?.created, formatVersion: head?.version, size: totalSize }),
       leftOut: { scope: { only: savedServers(extracts) } },
       ...tablesOf(extracts),

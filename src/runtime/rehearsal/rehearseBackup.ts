@@ -39,18 +39,12 @@ import { restoreAndCompare } from './restoreAndCompare';
 import { truncatedListText } from '../../text/figures';
 import { inventoryReasons } from '../../core/protection/protection';
 import { databaseErrors } from '../../databases/errors';
-import { TABLES_KIND } from '../../databases/safety/formatInfo';
 import { joinedNeeds, untestedNeedsNotes } from '../../core/model/restoreNeeds';
-import { SOME_FILES_VERSION, SOME_OBJECTS_VERSION } from '../../core/model/safetyVersions';
+import { featuresOf } from '../../core/model/formatVersions';
 
 /** Bytes that have no file to seek in. */
 const STREAMED: SourceRef = { kind: 'file', path: STDIN };
 /** For a format whose objects can be read only after a restore. */
-const SAVED_PARTS = new Map<number | undefined, string>([
-  [SOME_FILES_VERSION, 'files'],
-  [SOME_OBJECTS_VERSION, 'objects'],
-]);
-
 const NO_OBJECTS: ObjectWalker = { push: () => undefined, finish: () => ({}) };
 
 interface RehearsalRequest {
@@ -195,8 +189,7 @@ async function restoreIntoSystem(
     const { error } = await readToEnd(whole ?? stored, decryption, reader, reading);
     if (error !== undefined) throw fromErrorInfo(error);
     const report = await reader.partial();
-    const savedPart =
-      report.format === TABLES_KIND.id ? 'tables' : SAVED_PARTS.get(report.manifestVersion);
+    const { savedPart } = featuresOf(report.manifestVersion);
     if (savedPart !== undefined) {
       throw coreErrors.unsupported({
         message: `${stored.name} has only the ${savedPart} that a restore has changed, so it can't be rehearsed.`,

@@ -2,7 +2,7 @@ import type { Description, ReadBackup, RecordStat, SnapshotReport } from '../../
 import type { Notice, Sheet, Table } from '../../core/model/sheet';
 import { notUnderstoodNotice } from '../../core/contents/errors';
 import { unpackedFact } from '../../core/model/backupFacts';
-import { SOME_OBJECTS_VERSION } from '../../core/model/safetyVersions';
+import { featuresOf } from '../../core/model/formatVersions';
 import { describeSavedObjects } from './savedObjectsSheet';
 import { figure, listNotice, sizeTable } from '../shared/sheetParts';
 import { identityFacts, recordTypesTable, serversTable, verdictNotice } from '../shared/raft/sheet';
@@ -15,7 +15,8 @@ import { snapshotRemarks } from './snapshot/report';
 const COPY_HINT = 'The output of “consul snapshot inspect -format=json -kvdetails”';
 
 export function describeSnapshot(checker: RecordChecker, read: ReadBackup): Description {
-  if (read.report.manifestVersion === SOME_OBJECTS_VERSION) return describeSavedObjects(read);
+  if (featuresOf(read.report.manifestVersion).savedPart === 'objects')
+    return describeSavedObjects(read);
   const found = { report: read.report, meta: checker.meta, keys: checker.keys?.result() };
   const { meta, keys } = found;
   const isSnapshot = read.kind.id !== 'consulState';

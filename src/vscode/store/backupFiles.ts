@@ -1,5 +1,5 @@
 import type { StoredBackup } from '../../core/backups/backup';
-import { SOME_OBJECTS_VERSION } from '../../core/model/safetyVersions';
+import { featuresOf } from '../../core/model/formatVersions';
 import { TABLES_KIND } from '../../databases/safety/formatInfo';
 
 /** Whether any file of a backup exists. A copy that the manifest records counts, because its location may be slow. */
@@ -18,5 +18,5 @@ export function hasDatabases(backup: StoredBackup): boolean {
 /** No temporary server can start from a safety backup of single tables or objects. */
 export function hasOnlyChangedParts({ files }: StoredBackup): boolean {
   const { format, version } = files[0].manifest;
-  return format === TABLES_KIND.id || version === SOME_OBJECTS_VERSION;
+  return format === TABLES_KIND.id || featuresOf(version).savedPart === 'objects';
 }

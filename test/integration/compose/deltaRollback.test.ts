@@ -62,7 +62,7 @@ describe('A rollback of a large volume from a backup in one file', () => {
     assert.ok(await isRunning());
     const written = (await inData(list)).split('\n').filter((line) => !before.has(line));
     const { id, version, bytes } = (await newestBackup()).manifest;
-    assert.equal(version, 2);
+    assert.equal(version, 12);
     assert.ok(bytes > COUNTED_BYTES, `The safety backup has ${bytes} bytes.`);
     return { id, writtenBytes: written.reduce((sum, line) => sum + parseInt(line), 0) };
   }

@@ -81,7 +81,7 @@ for (const [format, incremental, version] of [
     it('are not those that were written for folders', async () => {
       await type('backup shop');
       const manifest = await newest();
-      assert.equal(manifest.version, incremental ? 3 : 2);
+      assert.equal(manifest.version, incremental ? 3 : 12);
       assert.equal((await filesIn(manifest.id)).length, SAVED.length + 4);
       assert.doesNotMatch(await type('status shop --verbose'), /exclu/);
     });

@@ -124,7 +124,7 @@ describe('The safety backup of a restore of single files', () => {
     );
     await restore(backup, files('app/'));
     const { manifest, ref } = await newestBackup();
-    assert.equal(manifest.version, 2);
+    assert.equal(manifest.version, 12);
     await restore(ref, { conflict: 'replace' });
     assert.equal(await inData(DESCRIBE), before);
   });

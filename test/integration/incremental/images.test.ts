@@ -32,7 +32,7 @@ describe('A large image that no registry has', () => {
 
     await at.json(['backup', 'prod']);
     const { manifest } = outputSchemas.create.parse(await at.json(['backup', 'prod'])).backup;
-    assert.equal(manifest.version, 4);
+    assert.equal(manifest.version, 13);
     // The times in the first headers of the tar change, and a chunk of restic has up to 8 MiB.
     assert.ok(manifest.bytes + (manifest.incremental?.added ?? Infinity) < 9e6);
 

@@ -42,7 +42,7 @@ describe('A Kubernetes backup that selects by label', () => {
       SPACES.map((name) => objects.has(`namespace/${name}/configmaps/settings`)),
       [true, true, false],
     );
-    assert.equal(header.version, 1);
+    assert.deepEqual([first.manifest.version, header.version], [8, 5]);
     assert.doesNotMatch(await output('ls', 'prod', '--live'), /labels-other/);
     await label('ns', 'labels-b', 'team-');
     await label('ns', 'labels-other', 'team=web');
@@ -89,7 +89,7 @@ describe('A Kubernetes backup that selects by label', () => {
       resources: { labels: 'part=web' },
     });
     const first = await site.backUp();
-    const { objects, header } = await site.read(first);
+    const { objects } = await site.read(first);
     assert.deepEqual(
       [...objects.keys()]
         .filter((path) => !path.includes('replicasets'))
@@ -104,7 +104,6 @@ describe('A Kubernetes backup that selects by label', () => {
         'secrets/used',
       ],
     );
-    assert.equal(header.version, 4);
     assert.match(await output('status', 'prod', '--verbose'), /namespace\/labels-b +left out/);
     await label('-n', 'labels-a', 'cm/settings', 'part=web');
     await label('-n', 'labels-a', 'cm/unlabelled', 'part-');

@@ -22,6 +22,8 @@ export interface SampleCluster {
   values?: Record<string, RegExp>;
   /** The oldest backup is encrypted with the previous passphrase. */
   changedPassphrase?: true;
+  /** Its database server has only a dump, which the stored manifests do not list as a lack. */
+  hasOnlyDump?: true;
 }
 
 export interface Sample {
@@ -141,8 +143,8 @@ export const SAMPLES: readonly Sample[] = [
       'prod-sealed': encryptedConsul,
       shop: swarm(2, 2),
       home: compose(1, 2, /^first row\n$/),
-      orders: postgres(5),
-      'orders-large': postgres(6),
+      orders: { ...postgres(5), hasOnlyDump: true },
+      'orders-large': { ...postgres(6), hasOnlyDump: true },
     },
   },
   {

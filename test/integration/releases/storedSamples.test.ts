@@ -4,7 +4,9 @@ import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { manifestSchema } from '../../../src/core/model/manifest';
+import { findNeededData } from '../../../src/core/operations/prune/neededData';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { run } from '../../programs/processes';
 import { ensureRestic } from '../../programs/storage/restic';
@@ -71,6 +73,30 @@ for (const sample of SAMPLES) {
     });
 
     for (const [name, expected] of Object.entries(sample.clusters)) {
+      it(`has manifests of "${name}" that a pin leaves as they are, and that pruning understands`, async () => {
+        const clock = { now: () => new Date() };
+        const backupFolder = openBackupFolder({ folder: cli.backupFolder, clock });
+        const read = async () => (await backupFolder.list(name)).map(({ manifest }) => manifest);
+        const manifests = await read();
+        for (const { id } of manifests)
+          await backupFolder.update(id, (manifest) => ({ ...manifest, pin: true }));
+        assert.deepEqual(
+          await read(),
+          manifests.map((manifest) => ({ ...manifest, pin: true })),
+        );
+        const lacks = manifests.flatMap(({ inventory }) => inventory?.lacking ?? []);
+        assert.equal(
+          lacks.filter(({ cause }) => cause === 'dumpOnly').length,
+          expected.hasOnlyDump ? expected.backups : 0,
+        );
+        const needed = await findNeededData(backupFolder, name);
+        if (typeof needed === 'string') assert.fail(needed);
+        assert.equal(
+          needed.size > 0,
+          manifests.some(({ incremental }) => incremental),
+        );
+      });
+
       it(`has intact backups of "${name}", with their objects and values`, async () => {
         const { backups } = listSchema.parse(await cli.json(['list', name]));
         const ids = backups.map(({ manifest }) => manifest.id);

@@ -6,7 +6,6 @@ import {
 } from '../../../src/systems/docker/archive/archiveWriter';
 import {
   type Definition,
-  FORMAT_VERSION,
   type SwarmManifest,
   volumeFolder,
 } from '../../../src/systems/docker/archive/layout';
@@ -49,7 +48,7 @@ export function manifestOf(archive: TestArchive): SwarmManifest {
   }
   const manifest: SwarmManifest = {
     format: 'cluster-backup/swarm',
-    version: FORMAT_VERSION,
+    version: 2,
     created: CREATED,
     by: '0.0.0',
     cluster: 'production',

@@ -1,3 +1,4 @@
+import { featuresOf } from '../../model/formatVersions';
 import type { Manifest } from '../../model/model';
 import type { BackupFolder } from '../../ports';
 
@@ -36,8 +37,14 @@ export async function findNeededData(
 /** An import that was never read to its end may be an incremental backup that has lost its manifest. */
 function mayHideData({ incremental, inventory, version, origin, snapshot }: Manifest): boolean {
   if (incremental !== undefined) return false;
-  // Versions 5, 8, 10 and 11 are always in one file. The others after 5 are also those of clusters without volumes.
-  const hasNoData = inventory && Object.values(inventory.stored).every(({ bytes }) => bytes === 0);
-  if ([5, 8, 10, 11].includes(version) || (version > 5 && hasNoData)) return false;
-  return version >= 3 || (origin.kind === 'adopted' && snapshot === undefined);
+  switch (featuresOf(version).data) {
+    case 'inFile':
+      return false;
+    case 'inFileIfRead':
+      return origin.kind === 'adopted' && snapshot === undefined;
+    case 'inRepositoriesIfAny':
+      return !inventory || Object.values(inventory.stored).some(({ bytes }) => bytes > 0);
+    case 'inRepositories':
+      return true;
+  }
 }

@@ -2,7 +2,7 @@
 // would show conflicts, so both compare the cluster with the backup that was restored.
 import { truncatedListText } from '../../../text/figures';
 import { throwIfCancelled } from '../../errors';
-import { SOME_OBJECTS_VERSION } from '../../model/safetyVersions';
+import { featuresOf } from '../../model/formatVersions';
 import type { BackupScope, Manifest } from '../../model/model';
 import type { PlanLine } from '../../model/plan';
 import { warning } from '../../model/planLines';
@@ -47,7 +47,8 @@ export async function newerThanRestoreLine(
       ? undefined
       : await openBackup(record.restored).catch(ignoreFailure);
   if (restored === undefined) return notKnownLine("the restored backup can't be read here");
-  const scope = manifest.version === SOME_OBJECTS_VERSION ? { objects: [...paths] } : undefined;
+  const scope =
+    featuresOf(manifest.version).savedPart === 'objects' ? { objects: [...paths] } : undefined;
   const now = await readCluster(scope).catch(ignoreFailure);
   if (now === undefined) return notKnownLine("the contents of the cluster can't be read");
 

@@ -1,7 +1,7 @@
 import { defined } from '../../util/defined';
 import { runBothOrCancel } from '../../util/concurrent';
 import { coreErrors } from '../../errors';
-import { SOME_OBJECTS_VERSION } from '../../model/safetyVersions';
+import { featuresOf } from '../../model/formatVersions';
 import type { HostedRef, Inventory, RestoreChoices } from '../../model/model';
 import type {
   AnyRestorePlan,
@@ -164,7 +164,7 @@ function withOwnSelection(
   choices: RestoreChoices | undefined,
   { manifestVersion, leftOut }: SnapshotReport,
 ): RestoreChoices | undefined {
-  if (manifestVersion !== SOME_OBJECTS_VERSION) return choices;
+  if (featuresOf(manifestVersion).savedPart !== 'objects') return choices;
   return { ...choices, only: choices?.only ?? leftOut?.scope?.only ?? [] };
 }
 

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { snapshotErrors } from '../../../archives/snapshotErrors';
 import { coreErrors } from '../../../core/errors';
-import { SOME_OBJECTS_VERSION } from '../../../core/model/safetyVersions';
+import { SOME_OBJECTS_VERSION } from '../../../core/model/formatVersions';
 import type { SnapshotChecker, SnapshotReport, WalkAlong, WalkedObject } from '../../../core/ports';
 import { defined } from '../../../core/util/defined';
 import { parseJson } from '../../../core/util/parseJson';

@@ -1,6 +1,6 @@
 import { defined } from '../../../core/util/defined';
 import type { ObjectChange } from '../../../core/model/changeTypes';
-import { SOME_OBJECTS_VERSION } from '../../../core/model/safetyVersions';
+import { featuresOf } from '../../../core/model/formatVersions';
 import type { BackupScope, RestoreChoices } from '../../../core/model/model';
 import type { PlanLine } from '../../../core/model/plan';
 import { info } from '../../../core/model/planLines';
@@ -47,7 +47,7 @@ export async function planObjects(
   progress({ phase: 'Comparing the cluster with the backup' });
   const keys = await planKeys(client, selectedKeys(listings, choices), { choices, open }, signal);
   const wanted = [...saved].map(([path, json]) => ({ path, json }));
-  const isGoingBack = content.manifestVersion === SOME_OBJECTS_VERSION;
+  const isGoingBack = featuresOf(content.manifestVersion).savedPart === 'objects';
   const recordChoices = isGoingBack ? selectingEach([...saved.keys()], choices) : choices;
   const records = await planRecords(client, wanted, recordChoices, signal);
 

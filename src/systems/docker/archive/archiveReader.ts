@@ -21,6 +21,7 @@ import {
   type SwarmManifest,
   type SwarmSummary,
 } from './layout';
+import { layoutOf } from './versions';
 import {
   parseMemberName,
   countMismatchError,
@@ -152,7 +153,7 @@ export class ArchiveReader {
     const isOfOtherVersion =
       found?.kind === 'piece' &&
       this.manifest !== undefined &&
-      isRaw !== (this.manifest.version === 1);
+      isRaw !== (layoutOf(this.manifest).hasPlainPieces === true);
     const isAllowed = !isOfOtherVersion && (this.isHole || entry.size === entry.stored);
     const member = isAllowed ? found : undefined;
     if (member === undefined) assertNotNewer(this.manifest);

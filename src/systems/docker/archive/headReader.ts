@@ -16,7 +16,6 @@ import {
   DEFINITION_KINDS,
   dumpFolder,
   dumpId,
-  NEWEST_VERSION,
   imageFolder,
   MANIFEST_MEMBER,
   mountedFolderFolder,
@@ -28,6 +27,7 @@ import {
   type SwarmManifest,
   streamsOf,
 } from './layout';
+import { NEWEST_VERSION } from './versions';
 
 /** Everything in an archive that comes before the contents. */
 export interface SwarmHead {

@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { SOME_FILES_VERSION } from '../../../core/model/safetyVersions';
 import { incrementalDataSchema } from '../../../core/model/incrementalData';
 import { maskSharePasswords } from '../../../core/util/redact';
 import {
@@ -11,6 +10,7 @@ import {
 } from '../../../databases/record';
 import { hasUnloggedRows } from '../../../databases/unloggedRows';
 import { PIECE_BYTES } from '../../../archives/tar/gzipPiece';
+import { ARCHIVE_VERSIONS, isIncremental, layoutOf } from './versions';
 
 /*
  * A `.swarm.tar` is a plain POSIX tar with these members, in this order:
@@ -35,63 +35,9 @@ import { PIECE_BYTES } from '../../../archives/tar/gzipPiece';
  *   tar -xOf FILE --wildcards 'volumes/node1/data/tar.*' | gzip -dc | tar -x -C /where/to
  *   tar -xOf FILE --wildcards 'dumps/shop_db/all/data.*' | gzip -dc > all.sql
  *
- * In version 1, pieces are not compressed and have no `.gz`. Version 3 is an incremental backup: it has no pieces of
- * volumes, folders and dumps, and its summary names their snapshots. Version 4 has no pieces of images either. Versions 5
- * and 6 are 2 and 4 with dumps that stand for the files of databases. Their images come first, because a load needs one.
- * Versions 8 and 9 are 5 and 6 with the files and logs of databases. Their `order` also places the dumps and logs.
- * Version 11 is 2 with only some files of each volume and folder. Version 10 is the format of saved tables.
- * Versions 12 and 13 are 8 and 9 with volumes that lack excluded paths, which earlier versions would delete in a restore.
+ * An incremental backup has no pieces of volumes, folders and dumps, and its summary names their snapshots. `layoutOf`
+ * says where the images are.
  */
-
-/** The version of a backup in one file. All earlier ones are read. */
-export const FORMAT_VERSION = 2;
-const INCREMENTAL_VERSION = 3;
-/** An incremental backup whose images are in the repositories too. */
-const SHARED_IMAGES_VERSION = 4;
-const DATABASES_VERSION = 5;
-const INCREMENTAL_DATABASES_VERSION = 6;
-const ORDERED_VERSION = 8;
-const INCREMENTAL_ORDERED_VERSION = 9;
-const EXCLUDING_VERSION = 12;
-const INCREMENTAL_EXCLUDING_VERSION = 13;
-export const NEWEST_VERSION = INCREMENTAL_EXCLUDING_VERSION;
-
-/** Returns the oldest version that no reader of it would misread. */
-export function versionFor(has: {
-  repositories: boolean;
-  largeImages: boolean;
-  orderedDumps: boolean;
-  onlySomeFiles: boolean;
-  excludedInVolumes: boolean;
-}) {
-  if (has.onlySomeFiles) return SOME_FILES_VERSION;
-  if (has.excludedInVolumes)
-    return has.repositories ? INCREMENTAL_EXCLUDING_VERSION : EXCLUDING_VERSION;
-  if (has.orderedDumps) return has.repositories ? INCREMENTAL_ORDERED_VERSION : ORDERED_VERSION;
-  if (!has.repositories) return FORMAT_VERSION;
-  return has.largeImages ? SHARED_IMAGES_VERSION : INCREMENTAL_VERSION;
-}
-
-/** Returns the version that an incremental backup has as one file. */
-export function versionInOneFile({ version }: Pick<SwarmManifest, 'version'>) {
-  if (version === INCREMENTAL_EXCLUDING_VERSION) return EXCLUDING_VERSION;
-  if (version === INCREMENTAL_ORDERED_VERSION) return ORDERED_VERSION;
-  return version === INCREMENTAL_DATABASES_VERSION ? DATABASES_VERSION : FORMAT_VERSION;
-}
-
-export function isIncremental(manifest: Pick<SwarmManifest, 'version'>): boolean {
-  return manifest.version === INCREMENTAL_VERSION || sharesImages(manifest);
-}
-
-/** Whether the images are in the repositories too. */
-export function sharesImages({ version }: Pick<SwarmManifest, 'version'>): boolean {
-  return [
-    SHARED_IMAGES_VERSION,
-    INCREMENTAL_DATABASES_VERSION,
-    INCREMENTAL_ORDERED_VERSION,
-    INCREMENTAL_EXCLUDING_VERSION,
-  ].includes(version);
-}
 
 /** The manifest's `by` of an archive that was converted from the output of this command. */
 export const SERVICE_LIST = 'docker service inspect';
@@ -295,19 +241,7 @@ const dumpSchema = z.object({
 /** The archive's `manifest.json`, written before any content. */
 export const swarmManifestSchema = z.object({
   format: z.literal('cluster-backup/swarm'),
-  version: z.literal([
-    1,
-    FORMAT_VERSION,
-    INCREMENTAL_VERSION,
-    SHARED_IMAGES_VERSION,
-    DATABASES_VERSION,
-    INCREMENTAL_DATABASES_VERSION,
-    ORDERED_VERSION,
-    INCREMENTAL_ORDERED_VERSION,
-    SOME_FILES_VERSION,
-    EXCLUDING_VERSION,
-    INCREMENTAL_EXCLUDING_VERSION,
-  ]),
+  version: z.literal(ARCHIVE_VERSIONS),
   /** Exported from an incremental backup: its tars have the engine's entries, but not its exact bytes. */
   rebuilt: z.boolean().optional(),
   created: isoTime,
@@ -494,12 +428,11 @@ export function contentFolders(manifest: SwarmManifest): string[] {
   const data = [...volumes, ...mounted, ...streamsOf(manifest)].sort(
     (a, b) => rankOf(a) - rankOf(b),
   );
+  const layout = layoutOf(manifest);
   const folders = [
-    ...([DATABASES_VERSION, ORDERED_VERSION, EXCLUDING_VERSION].includes(manifest.version)
-      ? images
-      : []),
+    ...(layout.images === 'first' ? images : []),
     ...(isIncremental(manifest) ? [] : data),
-    ...(manifest.version < SHARED_IMAGES_VERSION ? images : []),
+    ...(layout.images === 'last' ? images : []),
   ].map(({ folder }) => folder);
   return raft === undefined ? folders : [...folders, raft.folder];
 }
@@ -507,7 +440,7 @@ export function contentFolders(manifest: SwarmManifest): string[] {
 /** The volumes, mounted folders and dumps of a backup, and the images that it shares. An incremental backup has them in repositories. */
 export function dataOf(manifest: SwarmManifest): { id: string; folder: string }[] {
   const { volumes, folders = [] } = manifest;
-  const images = sharesImages(manifest) ? imagesOf(manifest) : [];
+  const images = layoutOf(manifest).images === 'inRepositories' ? imagesOf(manifest) : [];
   return [...images, ...volumes, ...folders, ...streamsOf(manifest)];
 }
 

@@ -1,13 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { IncrementalData } from '../../../core/model/incrementalData';
 import { snapshotErrors } from '../../../archives/snapshotErrors';
-import {
-  dataOf,
-  isIncremental,
-  type ContentSummary,
-  type SwarmManifest,
-  type SwarmSummary,
-} from './layout';
+import { dataOf, type ContentSummary, type SwarmManifest, type SwarmSummary } from './layout';
+import { isIncremental } from './versions';
 
 /** Describes the contents in repositories like those in the file. `sha256` identifies a content, but no tar has it. */
 export function dataSummaries(

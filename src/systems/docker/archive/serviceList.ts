@@ -6,7 +6,8 @@ import type { VendorFile } from '../../../core/ports';
 import { tryParse } from '../../../core/util/catchErrors';
 import { fromJson, isObject, textAt, valueAt } from '../../shared/jsonValues';
 import { createSwarmArchive } from './archiveWriter';
-import { FORMAT_VERSION, SERVICE_LIST, type Definition, type SwarmManifest } from './layout';
+import { SERVICE_LIST, type Definition, type SwarmManifest } from './layout';
+import { ONE_FILE_VERSION } from './versions';
 
 /** The end of one output and the start of the next, as `>>` or `--format` leave them. Docker indents all inner values. */
 const BETWEEN_OUTPUTS = /(?<=[\]}])\s*\n(?=[[{])/;
@@ -42,7 +43,7 @@ function servicesIn(text: string): Pick<Definition, 'kind' | 'name' | 'value'>[]
 function manifestOf(name: string, modified: Date, services: number): SwarmManifest {
   return {
     format: 'cluster-backup/swarm',
-    version: FORMAT_VERSION,
+    version: ONE_FILE_VERSION,
     created: modified.toISOString(),
     by: SERVICE_LIST,
     cluster: name,

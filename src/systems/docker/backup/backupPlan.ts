@@ -10,13 +10,13 @@ import { hasCode, messageOf } from '../../../core/errors';
 import { markedPlaces } from '../../../core/model/restoreRecord';
 import { unknownDumps } from '../data/dumps/dumpCommands';
 import {
-  versionFor,
   type Definition,
   type LeftOut,
   type SwarmManifest,
   sharesOf,
   streamsOf,
 } from '../archive/layout';
+import { versionFor } from '../archive/versions';
 import {
   incrementalPlanOf,
   type IncrementalPlan,
@@ -61,7 +61,7 @@ import { withSharesOnce } from './shares';
 import { excludedOf } from '../data/volumePaths';
 import { excludeInVolumes } from './excludeInVolumes';
 
-/** Up to this total size, an incremental backup has its images in its file, which earlier versions can read. */
+/** Up to this total size, an incremental backup without databases and excluded paths has its images in its file. */
 const SMALL_IMAGES_BYTES = 10e6;
 
 /** Everything that is determined before the archive is written. */
@@ -259,7 +259,7 @@ export async function planBackup(
   let size: number | undefined;
   if (raft === undefined && !isIncremental && scope?.files === undefined)
     void estimateBytes([...read], sizes, request).then((bytes) => (size = bytes));
-  // Earlier versions of the format have the dumps after the files that their rows name.
+  // A dump comes before the files that its rows name.
   const orderedDumps =
     databases || (!isIncremental && !request.purpose && dumps.length > 0 && read.size > 0);
   const order = contentOrder(staged, orderedDumps ? serviceParts.manifest : {});
@@ -268,10 +268,8 @@ export async function planBackup(
       ...(await manifestHead(name, reached, cluster.definitions, clock, signal)),
       version: versionFor({
         repositories: isIncremental,
-        largeImages,
-        orderedDumps,
+        imagesInRepositories: largeImages || databases || [...read].some(excludedOf),
         onlySomeFiles: scope?.files !== undefined,
-        excludedInVolumes: [...read].some(excludedOf),
       }),
       ...defined({ nodeIds: nodeIdsOf(nodes.nodes) }),
       mode,

@@ -5,12 +5,7 @@ import { VERSION } from '../../../core/version';
 import type { ReachedEngines } from '../cluster/engines';
 import { swarmSchema, type SwarmService } from '../engine/apiSchemas';
 import { composeOf } from '../compose/generate/stack';
-import {
-  FORMAT_VERSION,
-  volumeFolder,
-  type Definition,
-  type SwarmManifest,
-} from '../archive/layout';
+import { volumeFolder, type Definition, type SwarmManifest } from '../archive/layout';
 import { isInComposeProject } from '../compose/projects/decideContainer';
 import { isPodman } from '../images/engineImages';
 import type { BackupSelection } from '../inventory/scope';
@@ -40,13 +35,10 @@ export async function manifestHead(
   all: readonly Definition[],
   clock: Clock,
   signal: AbortSignal,
-): Promise<
-  Pick<SwarmManifest, 'format' | 'version' | 'created' | 'by' | 'cluster' | 'engine' | 'swarm'>
-> {
+): Promise<Pick<SwarmManifest, 'format' | 'created' | 'by' | 'cluster' | 'engine' | 'swarm'>> {
   const { engine, node, info } = reached.main;
   return {
     format: 'cluster-backup/swarm',
-    version: FORMAT_VERSION,
     created: clock.now().toISOString(),
     by: VERSION,
     cluster,

@@ -19,7 +19,8 @@ import { dumpOutput, dumpTaskOf } from '../data/dumps/dumpOutput';
 import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan';
 import { NodeBackup, type Pausing, type SavedData } from '../data/incremental/backup/nodeBackup';
 import type { SqlitePause } from '../data/pause/sqlitePause';
-import { imageId, sharesImages } from '../archive/layout';
+import { imageId } from '../archive/layout';
+import { layoutOf } from '../archive/versions';
 import { imageTar, recordOfStopped } from './serviceParts';
 import type { VolumeGroup } from '../data/pause/volumeGroups';
 import { machinePathOf } from '../objects/folders/folder';
@@ -109,7 +110,7 @@ export async function saveData(
       },
     );
   }
-  for (const image of sharesImages(manifest) ? images : [])
+  for (const image of layoutOf(manifest).images === 'inRepositories' ? images : [])
     await saveStream(imageId(image.name), () => [
       image.nodes[0] ?? '',
       imageTar(image, engines, context),

@@ -14,7 +14,8 @@ import type { BackupSource, RunContext } from '../../../core/ports';
 import { VERSION } from '../../../core/version';
 import { swarmErrors } from '../errors';
 import { streamArchive } from '../archive/archiveWriter';
-import { FORMAT_VERSION, RAFT_FOLDER, type SwarmManifest } from '../archive/layout';
+import { RAFT_FOLDER, type SwarmManifest } from '../archive/layout';
+import { ONE_FILE_VERSION } from '../archive/versions';
 import type { DockerConnections } from '../cluster/connections';
 import { readSmallText } from '../../../host/fs/smallFile';
 
@@ -192,7 +193,7 @@ export async function startColdBackup(
   if (facts.autolock) notes.push(AUTOLOCK_NOTE);
   const manifest: SwarmManifest = {
     format: 'cluster-backup/swarm',
-    version: FORMAT_VERSION,
+    version: ONE_FILE_VERSION,
     created: context.clock.now().toISOString(),
     by: VERSION,
     cluster: connections.cluster.name,

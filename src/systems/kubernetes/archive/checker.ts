@@ -9,7 +9,7 @@ import { defined } from '../../../core/util/defined';
 import { tablesByServer } from '../../../databases/backup/serverTables';
 import type { StoredObject } from '../objects/walkedObject';
 import { describeGaps } from './gaps';
-import { DATABASES_VERSION, FORMAT_VERSION, SELECTIVE_VERSION } from './layout';
+import { manifestVersionOf } from './layout';
 import { Overview } from './overview';
 import { ArchiveReader } from './reader';
 import { databaseDumpsOf, dumpId, loadsOf, serversOf, readServersOf } from './storedData';
@@ -63,10 +63,10 @@ export class KubernetesChecker implements SnapshotChecker {
         size: this.#size,
       }),
       leftOut: defined({ scope: only && { only }, gaps, halfRestored, incomplete: halfRestored }),
-      ...(summary?.data && { incremental: summary.data.incremental, manifestVersion: 3 }),
-      ...(header?.version === DATABASES_VERSION && { manifestVersion: 6 }),
-      ...(header?.version === SELECTIVE_VERSION && { manifestVersion: 7 }),
-      ...(header?.version === FORMAT_VERSION && { manifestVersion: 9 }),
+      ...defined({
+        incremental: summary?.data?.incremental,
+        manifestVersion: header && manifestVersionOf(header, summary),
+      }),
       ...defined({ tables: summary?.countedTables }),
       ...(serversOf(summary?.data).length > 0 && {
         databases: Object.fromEntries(dumps.map((one) => [dumpId(one), one.contents])),

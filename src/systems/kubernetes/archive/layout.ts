@@ -9,13 +9,7 @@ import { folderOf, type ObjectRef } from '../objects/paths';
 /* A gzipped tar: the header, one JSON file for each object, and the summary. See docs/reference/kubernetes-format.md. */
 
 export const FORMAT_NAME = 'cluster-backup/kubernetes';
-/** Version 2 has data in repositories, which a reader of version 1 would overlook. */
-export const DATA_VERSION = 2;
-/** In version 3, dumps stand for the files of databases. A reader of version 2 would restore their claims empty. */
-export const DATABASES_VERSION = 3;
-/** Version 4 lacks paths in claims, or objects without some labels. An earlier reader would delete these as newer. */
-export const SELECTIVE_VERSION = 4;
-/** Version 5 has the files and logs of databases. An earlier reader would restore the files without their log. */
+/** Each version can have all that the one before has, so one reader fits all. */
 export const FORMAT_VERSION = 5;
 export const SUMMARY_FILE = 'summary.json';
 
@@ -68,7 +62,7 @@ const gapSchema = z.object({
 
 export const headerSchema = z.object({
   format: z.literal(FORMAT_NAME),
-  version: z.literal([1, DATA_VERSION, DATABASES_VERSION, SELECTIVE_VERSION, FORMAT_VERSION]),
+  version: z.literal([1, 2, 3, 4, FORMAT_VERSION]),
   created: z.iso.datetime(),
   kubernetesVersion: z.string(),
   cluster: identitySchema,
@@ -106,4 +100,14 @@ export function fileOf(ref: ObjectRef): string {
   const safe = name.replace(/[^a-z0-9.-]/g, '_').slice(0, 200);
   const hash = () => createHash('sha256').update(name).digest('hex').slice(0, 12);
   return `${folderOf(ref)}${safe === name ? name : `${safe}~${hash()}`}.json`;
+}
+
+/** The version of the manifest next to an archive, by the archive's version. */
+const MANIFEST_VERSIONS = { 1: 1, 2: 3, 3: 6, 4: 7, [FORMAT_VERSION]: 9 } as const;
+const MANIFEST_WITHOUT_REPOSITORIES = 8;
+
+/** Pruning learns from the version whether the backup may need repositories. Without a summary, it may. */
+export function manifestVersionOf({ version }: Header, summary: Summary | undefined) {
+  const lacksData = version === FORMAT_VERSION && summary !== undefined && !summary.data;
+  return lacksData ? MANIFEST_WITHOUT_REPOSITORIES : MANIFEST_VERSIONS[version];
 }

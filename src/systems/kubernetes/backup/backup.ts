@@ -16,21 +16,14 @@ import { readIdentity, readVersion } from '../api/identity';
 import { isSameCluster } from '../api/sameCluster';
 import type { TakeObject } from '../api/list';
 import { type Resource, resourceSchema } from '../objects/resource';
-import {
-  DATA_VERSION,
-  FORMAT_NAME,
-  FORMAT_VERSION,
-  type Header,
-  type Selection,
-  SELECTIVE_VERSION,
-} from '../archive/layout';
+import { FORMAT_NAME, FORMAT_VERSION, type Header } from '../archive/layout';
 import { type AddObject, writeArchive } from '../archive/writer';
 import { kubernetesCapabilities } from '../capabilities';
 import type { KubernetesConnections } from '../connections';
 import type { KubernetesObject } from '../objects/object';
 import { pathOf } from '../objects/paths';
 
-import { findsDatabases, savesData, WantedData } from './wantedData';
+import { savesData, WantedData } from './wantedData';
 import { isHelper, PODS } from '../objects/pods';
 import { dataCoverage } from '../archive/storedData';
 import { uncheckedDumpGaps } from '../../../databases/userCommand';
@@ -44,7 +37,6 @@ import { asStarted, isHeld } from '../objects/marks';
 import { InventoryCollector } from './inventory';
 import { LabelledObjects } from './labelledObjects';
 import { parseLabelSelector } from '../objects/labelSelector';
-import type { Settings } from '../settings';
 
 /** After that many, each resource is read as it is when its turn comes. */
 const ATTEMPTS_AT_ONE_MOMENT = 3;
@@ -130,7 +122,7 @@ async function planBackup(
   );
   const header: Header = {
     format: FORMAT_NAME,
-    version: formatVersionOf(settings, request, selection),
+    version: FORMAT_VERSION,
     created,
     kubernetesVersion,
     cluster,
@@ -142,19 +134,6 @@ async function planBackup(
     isSelected(selection, { resource: NAMESPACES.id, name }),
   );
   return { ...found, lists, unlisted, gaps, moment, header, discovery };
-}
-
-/** The lowest that fits, so that earlier versions of the program read what they can. */
-function formatVersionOf(
-  settings: Settings,
-  request: BackupRequest,
-  { resources }: Selection,
-): Header['version'] {
-  if (savesData(settings, request) && findsDatabases(settings, request)) return FORMAT_VERSION;
-  if (resources.labels !== undefined) return SELECTIVE_VERSION;
-  if (!savesData(settings, request)) return 1;
-  const hasPatterns = Object.values(settings.claims?.excludePaths ?? {}).flat().length > 0;
-  return hasPatterns && request.purpose === undefined ? SELECTIVE_VERSION : DATA_VERSION;
 }
 
 function idsOf({ resources }: Discovery): string {

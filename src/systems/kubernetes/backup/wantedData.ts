@@ -30,7 +30,7 @@ export function savesData({ incremental }: Settings, { purpose, scope }: BackupR
 }
 
 /** A safety backup reads the files after a stop, and a comparison runs no command. */
-export function findsDatabases({ databases }: Settings, { purpose }: BackupRequest): boolean {
+function findsDatabases({ databases }: Settings, { purpose }: BackupRequest): boolean {
   return Boolean(databases) && purpose === undefined;
 }
 

@@ -79,7 +79,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
         assert.ok(listed.includes(name), listed);
       assert.doesNotMatch(listed, /cache|a\.log/);
       assert.equal(backup.manifest.incremental?.contents[0]?.files, 6);
-      assert.deepEqual([version, (await site.read(backup)).header.version], [7, 4]);
+      assert.deepEqual([version, (await site.read(backup)).header.version], [9, 5]);
       assert.match(notes?.join() ?? '', /do not apply to the files of the databases.*paths\/pg/);
       const status = await output('status', 'prod', '--verbose');
       assert.match(status, /match nothing: "\/typo"/);
@@ -150,7 +150,7 @@ describe('What is read of a Kubernetes claim, and how', function () {
         ).then(() => socket.destroy());
       };
       const { manifest } = await site.backUp();
-      assert.deepEqual([hasCut, manifest.gaps, manifest.version], [true, undefined, 3]);
+      assert.deepEqual([hasCut, manifest.gaps, manifest.version], [true, undefined, 9]);
     });
   });
 

@@ -16,10 +16,14 @@ describe('The data that backups need', () => {
   };
 
   it('is known for a backup in one file, and for one of a cluster without volumes', async () => {
-    assert.deepEqual([await isKnown(5, 10), await isKnown(6, 0)], [true, true]);
+    for (const version of [1, 2, 5, 8, 10, 11, 12, 14])
+      assert.ok(await isKnown(version, 10), `version ${version}`);
+    for (const version of [6, 7, 9, 13]) assert.ok(await isKnown(version, 0), `version ${version}`);
   });
 
   it('is not known if a manifest of an incremental backup names no snapshots', async () => {
-    assert.deepEqual([await isKnown(3, 0), await isKnown(6, 10)], [false, false]);
+    for (const version of [3, 4]) assert.ok(!(await isKnown(version, 0)), `version ${version}`);
+    for (const version of [6, 7, 9, 13])
+      assert.ok(!(await isKnown(version, 10)), `version ${version}`);
   });
 });

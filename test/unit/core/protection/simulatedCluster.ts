@@ -1,5 +1,6 @@
 import { backupsOf } from '../../../../src/core/backups/backup';
 import type { Amount, FoundInventory } from '../../../../src/core/model/inventory';
+import { liftManifest } from '../../../../src/core/model/liftManifest';
 import type { BackupFile } from '../../../../src/core/model/model';
 import type { MovedPlace } from '../../../../src/core/ports/backupFolder';
 import { withAcknowledgement } from '../../../../src/core/protection/acknowledge';
@@ -81,7 +82,7 @@ export class SimulatedCluster {
       ),
       ...(incomplete.length > 0 && { incomplete }),
     });
-    this.backups.unshift(backup);
+    this.backups.unshift({ ...backup, manifest: liftManifest(backup.manifest) });
     return backup.manifest.id;
   }
 

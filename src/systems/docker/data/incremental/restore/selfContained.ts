@@ -16,8 +16,8 @@ import {
   isStreamed,
   type SwarmManifest,
   type SwarmSummary,
-  versionInOneFile,
 } from '../../../archive/layout';
+import { layoutOf } from '../../../archive/versions';
 import { walkSwarmArchive } from '../../../archive/walkArchive';
 import { TAR_END } from './engineTar';
 import { repositoryContents } from './repositoryContent';
@@ -76,7 +76,7 @@ async function rewrite(
 }
 
 async function writeHead(archive: SwarmArchiveWriter, head: SwarmHead): Promise<SwarmManifest> {
-  const version = versionInOneFile(head.manifest);
+  const version = layoutOf(head.manifest).exportedAs ?? head.manifest.version;
   const manifest: SwarmManifest = { ...head.manifest, version, rebuilt: true };
   await archive.manifest(manifest);
   for (const definition of head.definitions) await archive.definition(definition);
