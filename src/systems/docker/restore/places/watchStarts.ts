@@ -10,6 +10,7 @@ import { inspectContainer } from '../../compose/containers/replace';
 import { unlessNotFound } from '../../engine/errors';
 import { containerStateOf } from '../../inventory/heldState';
 import { listTasks } from '../../inventory/runningTasks';
+import { rejectionProblem } from '../../swarm/restore/taskProblems';
 
 /**
  * How long a program must run if it gives no sign that it works, or has crashed before. A store can read its files for
@@ -40,6 +41,8 @@ interface Observation {
   start?: string | undefined;
   /** A sentence about its last failure. */
   failure?: string | undefined;
+  /** A sentence about why an idle service's node refuses its tasks. */
+  rejection?: string | undefined;
 }
 
 interface Watch {
@@ -138,7 +141,8 @@ async function awaitAnswer(watch: Watch): Promise<RestoredAnswer | undefined> {
     const seen = await watch.look();
     const { state, start, health, failedCheck, failure = last?.failure } = seen;
     const now = performance.now();
-    if (state === 'idle') return undefined;
+    // Swarm keeps only a few tasks, so rejected ones soon replace the one that has failed.
+    if (state === 'idle') return failure && seen.rejection ? no(seen.rejection) : undefined;
     // The engine counts each restart, so a container without one has run since its start. When it became healthy is not known.
     const hasRunSinceStart = !last && state === 'running' && !failure && !health;
     const firstSeen = hasRunSinceStart ? (watch.startedAt ?? now) : now;
@@ -231,7 +235,7 @@ function observeTasks(tasks: Awaited<ReturnType<typeof listTasks>>): Observation
   // A task that is rejected or has completed is replaced again and again, without any crash.
   const hasEnded = tasks.some(({ Status }) => /^(rejected|complete)$/.test(Status?.State ?? ''));
   const isDue = tasks.some(({ DesiredState }) => DesiredState === 'running');
-  if (hasEnded && !isDue && !failed) return { state: 'idle' };
+  if (hasEnded && !isDue && !failed) return { state: 'idle', rejection: rejectionProblem(tasks) };
   const wanted = tasks.filter(({ DesiredState }) => /^(running|ready)$/.test(DesiredState ?? ''));
   const isWaiting =
     wanted.some(({ Status }) => TASK_ON_ITS_WAY.test(Status?.State ?? '')) ||

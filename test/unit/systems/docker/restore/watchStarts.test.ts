@@ -16,8 +16,9 @@ type Restored = Parameters<typeof askRestoredDatabases>[1];
 const context = { ...SILENT_RUN, log: { ...SILENT_RUN.log, error: () => undefined } };
 
 function mockEngine(json: () => Promise<object>) {
+  const manager = { node: 'node1', engine: { json } };
   return {
-    reach: () => Promise.resolve({ all: [{ node: 'node1', engine: { json } }] }),
+    reach: () => Promise.resolve({ all: [manager], manager }),
     dismissHelpers: () => undefined,
   } as unknown as DockerConnections;
 }
@@ -88,6 +89,19 @@ describe('The watch after a restore, on a mock of an engine', () => {
   it("counts from the container's start, unless a health check has passed since", async () => {
     assert.deepEqual(await watch(1, 'web', undefined, 3000), { works: 'yes', looks: 1 });
     assert.deepEqual(await watch(1, 'web', { Interval: 1e9 }, 3000), { works: 'no', looks: 2 });
+  });
+
+  it('reports a crashed service whose rejected tasks have pushed the crash out of its history', async () => {
+    const task = (State: string, DesiredState: string) => ({ DesiredState, Status: { State } });
+    const looks = ['failed', 'rejected'].map((state) => [
+      task('ready', 'ready'),
+      task(state, 'shutdown'),
+    ]);
+    const docker = mockEngine(() => Promise.resolve(looks.shift() ?? []));
+    const askPrograms = await watchStarts(docker, dataOf('service/web'), context);
+    const [answer] = await askPrograms();
+    assert.equal(answer?.works, 'no');
+    assert.match(answer.text, /A task was rejected/);
   });
 
   it('goes on for another container', async () => {
