@@ -1,3 +1,4 @@
+import { headerBlock } from './headerBlock';
 import {
   TAR_BLOCK_BYTES,
   numberField,
@@ -78,14 +79,8 @@ function fitsInPlace(head: Buffer, path: string): boolean {
 export function withPaxRecords(mainHeader: Buffer, records: ReadonlyMap<string, Buffer>): Buffer {
   const content = Buffer.concat([...records].map(([key, value]) => paxRecord(key, value)));
   const padding = Buffer.alloc(paddingOf(content.length));
-  const header = {
-    name: 'PaxHeaders.0/entry',
-    type: 'x',
-    mode: 0o644,
-    size: content.length,
-    time: 0,
-  };
-  return Buffer.concat([plainHeader(header), content, padding, mainHeader]);
+  const header = headerBlock({ name: 'PaxHeaders.0/entry', typeFlag: 'x', mode: 0o644, size: content.length });
+  return Buffer.concat([header, content, padding, mainHeader]);
 }
 
 /** Builds `<length> <key>=<value>\n`. The length includes its own digits. */
@@ -96,36 +91,9 @@ function paxRecord(key: string, value: Buffer): Buffer {
   return Buffer.concat([Buffer.from(String(length)), rest]);
 }
 
-/** @param entry its name has up to 100 ASCII characters, and its time is in seconds */
-function plainHeader(entry: {
-  name: string;
-  type: string;
-  mode: number;
-  size: number;
-  time: number;
-}): Buffer {
-  const { name, type, mode, size, time } = entry;
-  const block = Buffer.alloc(TAR_BLOCK_BYTES);
-  const octal = (value: number, digits: number) => value.toString(8).padStart(digits, '0');
-  block.write(name, 0, 'latin1');
-  for (const [at, value] of [
-    [100, mode],
-    [108, 0],
-    [116, 0],
-  ] as const) {
-    block.write(octal(value, 7), at, 'latin1');
-  }
-  block.write(octal(size, 11), 124, 'latin1');
-  block.write(octal(time, 11), 136, 'latin1');
-  block.write(type, 156, 'latin1');
-  block.write('ustar\x0000', 257, 'latin1');
-  writeHeaderChecksum(block);
-  return block;
-}
-
 /** Returns the header, the content and the padding of a file that only its owner may read. */
 export function plainMember(name: string, parts: readonly Buffer[], time: number): Buffer[] {
   const size = parts.reduce((sum, { length }) => sum + length, 0);
-  const header = plainHeader({ name, type: '0', mode: 0o600, size, time });
+  const header = headerBlock({ name, typeFlag: '0', mode: 0o600, size, mtime: time });
   return [header, ...parts, Buffer.alloc(paddingOf(size))].filter(({ length }) => length > 0);
 }

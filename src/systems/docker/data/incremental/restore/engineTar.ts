@@ -1,4 +1,3 @@
-import { writeNumber } from '../../../../../archives/tar/emptyEntries';
 import {
   ACCESS_ACL,
   DEFAULT_ACL,
@@ -6,12 +5,8 @@ import {
   NO_ACL,
 } from '../../../../../archives/tar/extraAttributes';
 import { withPaxRecords } from '../../../../../archives/tar/renamedEntry';
-import {
-  paddingOf,
-  TAR_BLOCK_BYTES,
-  writeHeaderChecksum,
-  XATTR,
-} from '../../../../../archives/tar/tarHeaders';
+import { paddingOf, TAR_BLOCK_BYTES, XATTR } from '../../../../../archives/tar/tarHeaders';
+import { headerBlock, NAME_FIELD_BYTES } from '../../../../../archives/tar/headerBlock';
 import {
   linkKeyOf,
   parentNameOf,
@@ -25,7 +20,6 @@ export const TAR_END = Buffer.alloc(2 * TAR_BLOCK_BYTES);
 
 const FLAGS = { file: '0', symlink: '2', character: '3', block: '4', directory: '5', fifo: '6' };
 const HARD_LINK_FLAG = '1';
-const NAME_BYTES = 100;
 const CHUNK_BYTES = 1 << 16;
 /** The only attribute that Docker reads. */
 const CAPABILITY = 'security.capability';
@@ -89,6 +83,8 @@ class HardLinks {
   }
 }
 
+const needsPaxRecord = (name: string) => name.length > NAME_FIELD_BYTES || /[^ -~]/.test(name);
+
 function headersOf(
   item: DataItem,
   size: number,
@@ -96,27 +92,24 @@ function headersOf(
   inheritsAcl: boolean,
 ): Buffer {
   const { name, type, device = '0:0' } = item;
-  const block = Buffer.alloc(TAR_BLOCK_BYTES);
-  const records = new Map<string, Buffer>();
-  const writeName = (key: string, start: number, text: string) => {
-    block.write(text, start, NAME_BYTES, 'latin1');
-    if (text.length > NAME_BYTES || /[^ -~]/.test(text))
-      records.set(key, Buffer.from(text, 'latin1'));
-  };
-  writeName('path', 0, `./${name}${type === 'directory' && name !== '' ? '/' : ''}`);
-  writeName('linkpath', 157, firstName === undefined ? item.link : `./${firstName}`);
+  const path = `./${name}${type === 'directory' && name !== '' ? '/' : ''}`;
+  const link = firstName === undefined ? item.link : `./${firstName}`;
   const time = secondsOf(item.mtime);
   const [major = 0, minor = 0] = device.split(':').map(Number);
-  writeNumber(block, 100, 8, item.mode);
-  writeNumber(block, 108, 8, item.uid);
-  writeNumber(block, 116, 8, item.gid);
-  writeNumber(block, 124, 12, size);
-  writeNumber(block, 136, 12, Math.max(0, time));
-  writeNumber(block, 329, 8, major);
-  writeNumber(block, 337, 8, minor);
-  block.write(firstName === undefined ? FLAGS[type] : HARD_LINK_FLAG, 156, 'latin1');
-  block.write('ustar\x0000', 257, 'latin1');
-  writeHeaderChecksum(block);
+  const block = headerBlock({
+    name: path,
+    link,
+    typeFlag: firstName === undefined ? FLAGS[type] : HARD_LINK_FLAG,
+    mode: item.mode,
+    uid: item.uid,
+    gid: item.gid,
+    size,
+    mtime: time,
+    device: { major, minor },
+  });
+  const records = new Map<string, Buffer>();
+  if (needsPaxRecord(path)) records.set('path', Buffer.from(path, 'latin1'));
+  if (needsPaxRecord(link)) records.set('linkpath', Buffer.from(link, 'latin1'));
   if (time < 0) records.set('mtime', Buffer.from(String(time)));
   const capability = item.xattrs?.get(CAPABILITY);
   if (capability) records.set(XATTR + CAPABILITY, portableCapability(capability));
