@@ -4,9 +4,9 @@ import type { ExpiringCopies } from '../core/operations/copy/expiringCopies';
 import type { PruneItem, PrunePlan, PruneResult } from '../core/operations/prune/prune';
 import { applicableEntries, type Table } from '../core/model/sheet';
 import { bytesText, counted } from '../text/figures';
-import { formatTable } from '../text/terminal';
 import { keptByText } from './keepReasons';
 import { FOREIGN_REASON } from '../core/retention/manualRule';
+import { tableBodyLines } from './renderTable';
 
 /** The terminal shows times in UTC, the editor in the local zone. */
 type TimeFormatter = (iso: string) => string;
@@ -108,7 +108,7 @@ export function pruneResultText(cluster: string, { removed, frees, stopped }: Pr
 
 /** Formats the whole plan as a text document for the editor. */
 export function pruneDocument(plan: PrunePlan, timeText: TimeFormatter): string {
-  const { title, columns, rows } = pruneTable(plan, timeText);
-  const cells = rows.map((row) => row.cells);
-  return [title, pruneSummary(plan, timeText), formatTable(columns, cells)].join('\n\n');
+  const table = pruneTable(plan, timeText);
+  const lines = tableBodyLines(table, { width: Infinity });
+  return [table.title, '', pruneSummary(plan, timeText), '', ...lines, ''].join('\n');
 }

@@ -1,33 +1,5 @@
 // Formats the command line's output for a terminal.
-import { printable } from './escape';
 import { countText, pluralOf } from './figures';
-
-export interface Column {
-  title: string;
-  align?: 'right';
-}
-
-/** Formats a table with a header. Lines have no trailing spaces, and the text ends with a line break. */
-export function formatTable(
-  columns: readonly Column[],
-  rows: readonly (readonly string[])[],
-): string {
-  const clean = rows.map((row) => row.map(oneLine));
-  const widths = columns.map((column, i) =>
-    columnWidthOf([column.title, ...clean.map((row) => row[i] ?? '')]),
-  );
-  const line = (cells: readonly string[]) =>
-    columns
-      .map((column, i) => {
-        const cell = cells[i] ?? '';
-        return column.align === 'right'
-          ? cell.padStart(widths[i] ?? 0)
-          : cell.padEnd(widths[i] ?? 0);
-      })
-      .join('  ')
-      .trimEnd();
-  return `${[columns.map((c) => c.title), ...clean].map(line).join('\n')}\n`;
-}
 
 /** Indents each line. */
 export function indentLines(text: string, by: number): string {
@@ -36,23 +8,6 @@ export function indentLines(text: string, by: number): string {
     .split('\n')
     .map((line) => ' '.repeat(by) + line)
     .join('\n');
-}
-
-/**
- * Longer texts overflow their column. Padding 20,000 rows to their length would exceed the maximum size of a string.
- */
-const MAX_COLUMN_WIDTH = 200;
-
-const columnWidthOf = (texts: readonly string[]): number =>
-  maxTextLength(texts.filter(({ length }) => length <= MAX_COLUMN_WIDTH));
-
-/** Returns the length of the longest text. `Math.max(...)` would fail with a hundred thousand arguments. */
-export function maxTextLength(texts: readonly string[]): number {
-  return texts.reduce((max, { length }) => Math.max(max, length), 0);
-}
-
-function oneLine(text: string): string {
-  return printable(text.replace(/\s*\n\s*/g, ' '));
 }
 
 /** A time to the second, in UTC: `2026-11-21 16:00:05Z`. A text that is no time stays as it is. */

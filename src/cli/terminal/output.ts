@@ -7,7 +7,7 @@ import type { Log, ProgressUpdate } from '../../core/ports';
 import { redact } from '../../core/util/redact';
 import type { Terminal } from './terminal';
 import { TerminalProgress } from './terminalProgress';
-import { wrapProse } from './textLayout';
+import { wrapProse } from './wrapProse';
 import { printable, printableJson } from '../../text/escape';
 import type { Sheet, SheetForms } from '../../core/model/sheet';
 import { renderResult, renderSheet } from './renderSheet';

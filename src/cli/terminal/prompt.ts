@@ -6,7 +6,7 @@ import { coreErrors, throwIfCancelled } from '../../core/errors';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import type { Terminal } from './terminal';
-import { wrapProse } from './textLayout';
+import { wrapProse } from './wrapProse';
 import { printable } from '../../text/escape';
 
 /**

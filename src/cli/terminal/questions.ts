@@ -2,8 +2,9 @@ import { coreErrors } from '../../core/errors';
 import { printable } from '../../text/escape';
 import type { Cli } from '../cli';
 import { promptLine } from './prompt';
-import { columnWidth, wrapProse, wrapText } from './textLayout';
+import { wrapProse } from './wrapProse';
 import type { Choice } from '../../flows/dialog';
+import { columnWidth, wrapText } from '../../text/layout';
 
 /** Prints a part of a question, also with --quiet. */
 export function show({ out, terminal }: Cli, text: string): void {

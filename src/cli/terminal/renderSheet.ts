@@ -11,8 +11,12 @@ import { resultLine } from '../../sheets/row';
 import { printable } from '../../text/escape';
 import { ageText, bytesText } from '../../text/figures';
 import { utcTimeText } from '../../text/terminal';
-import { tableLines } from './renderTable';
-import { columnWidth, oneLine, wrapText, type TerminalLayout } from './textLayout';
+import { tableLines } from '../../sheets/renderTable';
+import { columnWidth, oneLine, type TextLayout, wrapText } from '../../text/layout';
+
+interface TerminalLayout extends TextLayout {
+  now: Date;
+}
 import { userCommand } from './programCall';
 
 /** Renders a sheet, or a part of one, as text for a terminal. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { printable } from '../../../src/text/escape';
-import { utcTimeText, formatTable } from '../../../src/text/terminal';
+import { utcTimeText } from '../../../src/text/terminal';
 
 describe('Text formatting for the command line', () => {
   it('shows times in UTC, to the second', () => {
@@ -11,19 +11,6 @@ describe('Text formatting for the command line', () => {
     assert.equal(
       printable('a\x1b[2Jb\u202ec\r\n\td\u009b'),
       'a\\u{1b}[2Jb\\u{202e}c\\u{0d}\n\td\\u{9b}',
-    );
-  });
-
-  it('aligns tables, with one line per entry', () => {
-    assert.equal(
-      formatTable(
-        [{ title: 'A' }, { title: 'N', align: 'right' }, { title: 'B' }],
-        [
-          ['one', '1', ''],
-          ['t\nwo', '22', 'x'],
-        ],
-      ),
-      'A      N  B\none    1\nt wo  22  x\n',
     );
   });
 });

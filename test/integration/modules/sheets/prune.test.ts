@@ -127,7 +127,7 @@ describe('The texts of a prune', () => {
     assert.match(lines[2] ?? '', / 2 of 4 backups \(3\.00 kB\)/);
     const rows = lines.slice(4, -1);
     assert.equal(rows.length, 5);
-    assert.match(rows[0] ?? '', /^ID +Created +Size +Prune +Kept by +Why$/);
+    assert.match(rows[0] ?? '', /^ID +CREATED +SIZE +PRUNE +KEPT BY +WHY$/);
     assert.deepEqual(rows[4]?.split(/ {2,}/), [
       'd1',
       utcTimeText(item(1).created),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { processTerminal } from '../../../../src/cli/terminal/terminal';
-import { wrapProse } from '../../../../src/cli/terminal/textLayout';
+import { wrapProse } from '../../../../src/cli/terminal/wrapProse';
 
 function wrap(text: string, stderr = true): string[] {
   const isTerminal = { stdin: false, stdout: false, stderr };

@@ -1,17 +1,19 @@
-import { printable } from '../../text/escape';
-import { maxTextLength } from '../../text/terminal';
-import type { Terminal } from './terminal';
+import { printable } from './escape';
 
-export interface TerminalLayout {
-  /** Columns of the terminal. `Infinity` for a pipe, where each fact stays on one line. */
+export interface TextLayout {
+  /** Columns of the terminal. `Infinity` for a pipe or a document, where each fact stays on one line. */
   width: number;
-  now: Date;
 }
 
 /** A longer text overflows its column. If 20,000 rows were padded to its length, they would not fit into a string. */
 const MAX_COLUMN_WIDTH = 200;
 /** A run of spaces, or a word. Text in quotes counts as part of one word. */
 const SPACES_OR_WORD = / +|(?:"[^"]*"|[^ ])+/g;
+
+/** Returns the length of the longest text. `Math.max(...)` would fail with a hundred thousand arguments. */
+export function maxTextLength(texts: readonly string[]): number {
+  return texts.reduce((max, { length }) => Math.max(max, length), 0);
+}
 
 export function columnWidth(texts: string[]): number {
   return maxTextLength(texts.filter(({ length }) => length <= MAX_COLUMN_WIDTH));
@@ -24,7 +26,7 @@ export function oneLine(text: string): string {
 /** Wraps at spaces, but not within quotes: they may contain a command to copy. */
 export function wrapText(
   text: string,
-  { width }: Pick<TerminalLayout, 'width'>,
+  { width }: TextLayout,
   firstPrefix = '',
   indent = firstPrefix.length,
 ): string[] {
@@ -43,24 +45,4 @@ export function wrapText(
     lines.push((start() + line).trimEnd());
   }
   return lines;
-}
-
-/** Wraps the sentences of a message for a terminal. A command is never wrapped, so that it can be copied. */
-export function wrapProse(
-  text: string,
-  terminal: Terminal,
-  stream: 'stdout' | 'stderr' = 'stderr',
-): string {
-  if (!terminal.isTerminal[stream] || terminal.hasWidth !== true) return text;
-  const width = terminal.columns();
-  const wrapLine = (line: string): string[] => {
-    // An indented line that is no sentence is a command, or data.
-    if (line.length <= width || /^( +[^A-Z ]|cluster-backup )/.test(line)) return [line];
-    const [, label, command] = /^([^"]*:) (cluster-backup .*)$/.exec(line) ?? [];
-    if (label !== undefined) return [...wrapLine(label), `  ${command}`];
-    const lines = wrapText(line, { width }, '', 2);
-    // A prompt ends with a space.
-    return line.endsWith(' ') ? lines.with(-1, `${lines.at(-1)} `) : lines;
-  };
-  return text.split('\n').flatMap(wrapLine).join('\n');
 }

@@ -1,7 +1,7 @@
-import { sortRows, totalsOf, type Cell, type Column, type Table } from '../../core/model/sheet';
-import { bytesText, counted } from '../../text/figures';
-import { maxTextLength, utcTimeText } from '../../text/terminal';
-import { columnWidth, oneLine, wrapText, type TerminalLayout } from './textLayout';
+import { sortRows, totalsOf, type Cell, type Column, type Table } from '../core/model/sheet';
+import { bytesText, counted } from '../text/figures';
+import { utcTimeText } from '../text/terminal';
+import { columnWidth, maxTextLength, oneLine, type TextLayout, wrapText } from '../text/layout';
 
 /** A narrower column would be harder to read than a list. */
 const MIN_WRAPPED_WIDTH = 12;
@@ -13,14 +13,14 @@ interface TextColumn extends Column {
   width: number;
 }
 
-export function tableLines(table: Table, layout: TerminalLayout): string[] {
+export function tableLines(table: Table, layout: TextLayout): string[] {
   if (table.rows.length === 0) return [];
   const head = [table.title, table.about].flatMap((text) => (text ? wrapText(text, layout) : []));
-  return head.concat(bodyLines(table, layout));
+  return head.concat(tableBodyLines(table, layout));
 }
 
 /** Takes the first form that fits: the whole table, a narrowed table, or a list. */
-function bodyLines(table: Table, layout: TerminalLayout): string[] {
+export function tableBodyLines(table: Table, layout: TextLayout): string[] {
   const complete = textColumns(table, false);
   const lines = alignedLines(complete);
   if (fits(lines, layout)) return lines;
@@ -28,7 +28,7 @@ function bodyLines(table: Table, layout: TerminalLayout): string[] {
   return fits(narrow, layout) ? narrow : listLines(complete, layout);
 }
 
-function fits(lines: string[], { width }: TerminalLayout): boolean {
+function fits(lines: string[], { width }: TextLayout): boolean {
   return maxTextLength(lines) <= width;
 }
 
@@ -68,7 +68,7 @@ function alignedLines(columns: readonly TextColumn[]): string[] {
 }
 
 /** Drops columns by their `dropOrder` until the table fits, and then wraps the last one. The result may still be too wide. */
-function narrowLines(columns: readonly TextColumn[], layout: TerminalLayout): string[] {
+function narrowLines(columns: readonly TextColumn[], layout: TextLayout): string[] {
   const lines = alignedLines(columns);
   const last = columns.at(-1);
   if (last === undefined || fits(lines, layout)) return lines;
@@ -84,7 +84,7 @@ function narrowLines(columns: readonly TextColumn[], layout: TerminalLayout): st
 }
 
 /** Prints the first cell of each row, and below it the others with the titles of their columns. */
-function listLines([first, ...others]: readonly TextColumn[], layout: TerminalLayout): string[] {
+function listLines([first, ...others]: readonly TextColumn[], layout: TextLayout): string[] {
   return (first?.texts ?? []).flatMap((name, row) => {
     if (row === 0) return [];
     const cells = others.flatMap(({ title, texts }) => {
