@@ -33,7 +33,7 @@ const heavy = {
   allowTypeImports: true,
   message: 'Heavy: import() it where it is used.',
 };
-const nothing = { regex: String.raw`^(?!\./)`, message: 'What all others use rests on nobody.' };
+const nothing = { regex: String.raw`^(\.\./|node:|vscode$)`, message: 'What all others use rests on no other layer.' };
 const callers = {
   regex: '(^|/)(vscode|cli|webview)(/|$)',
   message: 'Nothing below the callers imports them.',
