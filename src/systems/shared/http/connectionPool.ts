@@ -10,7 +10,6 @@ import { basicAuthHeader } from './basicAuth';
 import { startDeadline } from './deadline';
 import { proxyStatusError, proxyUnreachableError } from './httpErrors';
 import type { HttpSettings } from './settings';
-import { openSocksTunnel } from './socks';
 
 /** An unused connection is closed before most servers would close it, so that no request is sent just as they do. */
 const UNUSED_TIMEOUT_MS = 4000;
@@ -75,12 +74,12 @@ export class ConnectionPool extends Agent {
   }
 
   async #viaProxy(proxy: HttpProxy): Promise<Socket> {
+    const socks = isSocks(proxy.url) ? await import('./socks') : undefined;
     try {
       let socket = await this.#connect(proxy.url);
       if (proxy.url.protocol === 'https:')
         socket = await this.#startTls(socket, proxy.url, this.settings.proxyTls);
-      if (isSocks(proxy.url))
-        await this.#inTime(socket, openSocksTunnel(socket, proxy, this.settings));
+      if (socks) await this.#inTime(socket, socks.openSocksTunnel(socket, proxy, this.settings));
       else if (this.#server.protocol === 'https:') await this.#openTunnel(socket, proxy);
       return socket;
     } catch (error) {
