@@ -1,6 +1,7 @@
 import { StringDecoder } from 'node:string_decoder';
 import * as z from 'zod';
 import { parseJson } from '../core/util/parseJson';
+import { isAtLeast } from '../core/util/versions';
 
 /** Longer lines are cut. The longest have a few paths of 4,096 escaped bytes. */
 const MAX_LINE_LENGTH = 1 << 18;
@@ -34,7 +35,7 @@ export function reasonOf(line: string): string {
 
 /** Returns what is wrong with the program that printed this for `restic version`. */
 export function versionProblem(output: string): string | undefined {
-  const [, major, minor] = /^restic (\d+)\.(\d+)/m.exec(output) ?? [];
-  if (major === undefined || minor === undefined) return 'has no restic';
-  return Number(major) > 0 || Number(minor) >= 18 ? undefined : `has restic ${major}.${minor}`;
+  const version = /^restic (\d+\.\d+)/m.exec(output)?.[1];
+  if (version === undefined) return 'has no restic';
+  return isAtLeast(version, '0.18') ? undefined : `has restic ${version}`;
 }

@@ -3,6 +3,7 @@ import { adviceSchema, fixSchema } from '../core/adviceSchema';
 import { VERSION } from '../core/version';
 import type { CallerMessage } from '../runtime/messages/workerMessages';
 import { machineIdentitySchema } from '../core/model/machineIdentity';
+import { compareMinorVersions } from '../core/util/versions';
 
 // What a connection to a server adds to the messages of `../workers`. The server begins, with its welcome.
 
@@ -100,7 +101,5 @@ export const serverMessageSchema = z.discriminatedUnion('type', [
 
 /** The table of operations changes only with a version's first two numbers. Below 0 if the server's is older. */
 export function compareWithOwnVersion(version: string): number {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  const [ownMajor = 0, ownMinor = 0] = VERSION.split('.').map(Number);
-  return major - ownMajor || minor - ownMinor;
+  return compareMinorVersions(version, VERSION);
 }

@@ -6,12 +6,12 @@ import { failureOf } from '../../core/agent/runs';
 import { homeFolder } from '../../core/util/home';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { VERSION } from '../../core/version';
-import { compareVersions } from '../../runtime/program/build';
 import {
   findReleases,
   type RunnableRelease,
   tryRelease,
 } from '../../runtime/program/installedReleases';
+import { compareVersions } from '../../core/util/versions';
 import type { AgentProcess } from './agentProcess';
 
 /** A problem counts only if it lasts this long, because an update takes a moment. */

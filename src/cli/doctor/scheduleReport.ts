@@ -3,8 +3,8 @@ import type { Runner } from '../../core/backups/observations';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { ScheduleRecord } from '../../core/model/scheduleRecord';
 import { VERSION } from '../../core/version';
-import { compareVersions } from '../../runtime/program/build';
 import { scheduleRecordText } from '../../sheets/scheduleRecord';
+import { compareVersions } from '../../core/util/versions';
 import type { Cli } from '../cli';
 import { setupCommand } from '../terminal/laptop';
 

@@ -24,9 +24,3 @@ export async function readBuild(distFolder: string): Promise<Build> {
       hash.update(chunk as Buffer);
   return { name: `${VERSION}_${hash.digest('hex').slice(0, 12)}`, distFolder, files };
 }
-
-/** Compares the first three numbers of two texts. Below 0 if the first is older, or has no version. */
-export function compareVersions(one: string, other: string): number {
-  const numbersOf = (text: string) => /\d{1,9}\.\d{1,9}\.\d{1,9}/.exec(text)?.[0] ?? '';
-  return numbersOf(one).localeCompare(numbersOf(other), 'en', { numeric: true });
-}

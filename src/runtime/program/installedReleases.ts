@@ -7,7 +7,7 @@ import { messageOf } from '../../core/errors';
 import type { Environment } from '../../core/util/environment';
 import { tryReadJsonRecord } from '../../host/fs/jsonRecord';
 import { textAt } from '../../systems/shared/jsonValues';
-import { compareVersions } from './build';
+import { compareVersions } from '../../core/util/versions';
 import { versionsFolderOf } from './launcherText';
 import { launcherOf, readLauncher } from './placeProgram';
 

@@ -6,7 +6,8 @@ import { readSmallText } from '../../host/fs/smallFile';
 import { acquireOwnerFile } from '../../host/locks/ownerFile';
 import { parseWords } from '../../host/environment/assignments';
 import { PROGRAM_FOLDER } from '../../host/environment/userFolders';
-import { type Build, compareVersions } from './build';
+import { compareVersions } from '../../core/util/versions';
+import type { Build } from './build';
 import { batchLauncher, shellLauncher } from './launcherText';
 
 const isWindows = process.platform === 'win32';

@@ -4,7 +4,8 @@ import { dirname } from 'node:path';
 import type { Environment } from '../../core/util/environment';
 import { homeFolder } from '../../core/util/home';
 import { VERSION } from '../../core/version';
-import { compareVersions, readBuild } from './build';
+import { compareVersions } from '../../core/util/versions';
+import { readBuild } from './build';
 import { isInstalledRelease } from './installedReleases';
 import { launcherIn, placeProgram, readLauncher } from './placeProgram';
 

@@ -1,6 +1,6 @@
 import { VERSION } from '../../core/version';
 import { versionProblem } from '../../restic/output';
-import { type Build, compareVersions, readBuild } from '../../runtime/program/build';
+import { type Build, readBuild } from '../../runtime/program/build';
 import {
   type Download,
   type Machine,
@@ -10,6 +10,7 @@ import {
 } from '../../runtime/program/downloads';
 import { installErrors } from '../../runtime/program/errors';
 import { PROGRAM_FOLDER } from '../../host/environment/userFolders';
+import { compareVersions } from '../../core/util/versions';
 import type { ServerLogin } from '../login';
 import { compareWithOwnVersion } from '../protocol';
 import { serverScript } from '../serverScript';

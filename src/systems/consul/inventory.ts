@@ -2,6 +2,7 @@ import { defined } from '../../core/util/defined';
 import type { ClusterBackupError } from '../../core/errors';
 import type { ClusterStatus, Inventory } from '../../core/model/model';
 import { mapLimited } from '../../host/fs/files';
+import { isAtLeast } from '../../core/util/versions';
 import { consulErrors } from './errors';
 import { listsPrimaryTokens, readDatacenterRole } from './federation';
 import { type ConsulClient, type ListCount, unlessDenied } from './api/client';
@@ -28,7 +29,7 @@ const LISTS = [
   { name: 'ACLBindingRule', path: '/v1/acl/binding-rules', whole: true },
   { name: 'ACLAuthMethod', path: '/v1/acl/auth-methods', whole: true },
   // Since 1.9, intentions are configuration entries.
-  { name: 'Intention', path: '/v1/connect/intentions', until: [1, 9] },
+  { name: 'Intention', path: '/v1/connect/intentions', until: '1.9' },
 ] as const;
 
 /**
@@ -57,7 +58,7 @@ const CONFIG_KINDS = [
   'jwt-provider',
 ];
 /** Later versions may have more kinds. */
-const KINDS_KNOWN_BEFORE = [2, 2] as const;
+const KINDS_KNOWN_BEFORE = '2.2';
 
 type Query = Record<string, string | undefined>;
 
@@ -111,7 +112,7 @@ export function completeListTest(
   view: TokenAccess,
   version: string | undefined,
 ): (list: { filtered: boolean }) => boolean {
-  const reportsFiltering = view.accessor !== undefined && isVersionAtLeast(version, 1, 12);
+  const reportsFiltering = view.accessor !== undefined && isAtLeast(version, '1.12');
   return ({ filtered }) => !filtered && (view.seesAll || reportsFiltering);
 }
 
@@ -138,7 +139,7 @@ export async function countClusterObjects(
   for (const { name, path, ...more } of lists) {
     if (name === 'ACLToken' && listsPrimaryTokens(role)) continue;
     if ('whole' in more && !view.aclEnabled) continue;
-    if ('until' in more && isVersionAtLeast(version, ...more.until)) continue;
+    if ('until' in more && isAtLeast(version, more.until)) continue;
     const query = { ...anyServer, ...('query' in more && more.query) };
     const purpose = `count its records of kind ${name}`;
     const list = await unlessDenied(client.count(path, { purpose, query, signal }));
@@ -149,7 +150,7 @@ export async function countClusterObjects(
     const services = await countInstances(client, signal, anyServer);
     if (services !== undefined && isComplete(services)) counts['Service'] = services;
   }
-  if (!isEnterprise && version !== undefined && !isVersionAtLeast(version, ...KINDS_KNOWN_BEFORE)) {
+  if (!isEnterprise && version !== undefined && !isAtLeast(version, KINDS_KNOWN_BEFORE)) {
     const entries = await countConfigEntries(client, signal, anyServer);
     if (entries !== undefined && isComplete(entries)) counts['ConfigEntry'] = entries;
   }
@@ -161,7 +162,7 @@ const isEnterpriseVersion = (version = '') => /[+-]ent\b/.test(version);
 /** Whether `countClusterObjects` counts all types on this version, for any token that may read them. */
 export function listsAllTypes(version: string | undefined): boolean {
   const isKnown =
-    isVersionAtLeast(version, 1, 12) && !isVersionAtLeast(version, ...KINDS_KNOWN_BEFORE);
+    isAtLeast(version, '1.12') && !isAtLeast(version, KINDS_KNOWN_BEFORE);
   return isKnown && !isEnterpriseVersion(version);
 }
 
@@ -216,11 +217,6 @@ async function countInstances(
     addToTotal(total, await client.count(path, { purpose, query, signal }));
   });
   return total;
-}
-
-function isVersionAtLeast(version: string | undefined, major: number, minor: number): boolean {
-  const [ownMajor = 0, ownMinor = 0] = (version ?? '').split('.').map((part) => parseInt(part, 10));
-  return ownMajor > major || (ownMajor === major && ownMinor >= minor);
 }
 
 /** @throws `consul.restoreUnchecked` if ACLs are enabled and the token is no longer valid */

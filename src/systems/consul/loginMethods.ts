@@ -6,7 +6,7 @@ import type { Manifest } from '../../core/model/manifest';
 import { OMITTED_CAUSE } from '../../core/contents/omittedObjects';
 import type { SnapshotReport } from '../../core/ports';
 import { truncatedListText } from '../../text/figures';
-import { compareReleases, compareVersions } from '../shared/raft/versions';
+import { compareMinorVersions, compareVersions } from '../../core/util/versions';
 import { authMethodSchema, authMethodsSchema, type LoginMethod } from './api/apiSchemas';
 import type { ConsulClient } from './api/client';
 import { methodRecord } from './snapshot/methodRecord';
@@ -117,6 +117,6 @@ export function loginMethodGaps(
 
 export function savesAllMethods(version: string | undefined): boolean {
   if (version === undefined) return false;
-  const firstFixed = compareVersions(version, '1.8') === 0 ? '1.8.10' : '1.9.5';
-  return compareReleases(version, firstFixed) >= 0;
+  const firstFixed = compareMinorVersions(version, '1.8') === 0 ? '1.8.10' : '1.9.5';
+  return compareVersions(version, firstFixed) >= 0;
 }

@@ -13,9 +13,9 @@ import type {
   StartRehearsalSystem,
 } from '../../core/ports';
 import { errnoOf } from '../../host/fs/errors';
+import { isAtLeast } from '../../core/util/versions';
 import { HttpClient } from '../shared/http/client';
 import { checkIsolation, isolatedSocket, startIsolated } from '../shared/isolatedProgram';
-import { compareVersions } from '../shared/raft/versions';
 import {
   licenceVariable,
   type RehearsalProgram,
@@ -149,11 +149,11 @@ async function startFromPath(
     serf_wan: -1,
     dns: -1,
     // Since 1.14, a server opens port 8503 by default. Earlier versions reject this setting.
-    ...(compareVersions(programVersion, '1.14') >= 0 && { grpc_tls: -1 }),
+    ...(isAtLeast(programVersion, '1.14') && { grpc_tls: -1 }),
   };
   const file = join(folder, 'consul.json');
   // The report lacks the peerings that follow a record which we can't read.
-  const hasPeering = way === 'plain' && compareVersions(programVersion, '1.13') >= 0;
+  const hasPeering = way === 'plain' && isAtLeast(programVersion, '1.13');
   const config = {
     ...settings,
     ...keys?.settings,

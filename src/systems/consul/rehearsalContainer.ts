@@ -17,11 +17,11 @@ import {
   RUN_UNTIL_STDIN_CLOSES,
   waitOrExplainFailure,
 } from '../shared/rehearsalProgram';
-import { compareVersions, compareReleases } from '../shared/raft/versions';
 import { consulErrors } from './errors';
 import readLicence from './readLicence.sh';
 import { forwardPort } from './rehearsalPort';
 import type { Environment } from '../../core/util/environment';
+import { compareMinorVersions, compareVersions } from '../../core/util/versions';
 
 const HTTP_PORT = 8500;
 const DATA_DIR = '/tmp/consul';
@@ -206,8 +206,8 @@ async function findImage(
   );
   const wanted = minorOf(origin.version);
   const [image] = images
-    .filter((one) => wanted === undefined || compareVersions(one.version, wanted) >= 0)
-    .sort((a, b) => compareVersions(a.version, b.version));
+    .filter((one) => wanted === undefined || compareMinorVersions(one.version, wanted) >= 0)
+    .sort((a, b) => compareMinorVersions(a.version, b.version));
   if (image !== undefined) return image;
   throw consulErrors.noScratch({
     message: `${NO_PROGRAM}, and Docker at ${engine.where} has no image of Consul${origin.isEnterprise ? ' Enterprise' : ''}${wanted === undefined ? '' : ` ${wanted} or newer`}.`,
@@ -220,7 +220,7 @@ function officialImageName({ version, isEnterprise }: Origin): string {
   const [patch] = /^\d+\.\d+\.\d+/.exec(version ?? '') ?? [];
   if (isEnterprise) return `hashicorp/consul-enterprise:${patch ?? 'VERSION'}-ent`;
   if (patch === undefined) return 'hashicorp/consul';
-  return compareReleases(patch, FIRST_HASHICORP_IMAGE) < 0
+  return compareVersions(patch, FIRST_HASHICORP_IMAGE) < 0
     ? `consul:${patch}`
     : `hashicorp/consul:${patch}`;
 }

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { messageOf, throwIfCancelled } from '../../core/errors';
-import { compareVersions } from '../shared/raft/versions';
+import { isAtLeast } from '../../core/util/versions';
 import { lastOutputLine } from '../shared/rehearsalProgram';
 import { consulErrors } from './errors';
 
@@ -45,7 +45,7 @@ export async function makeRehearsalKeys(
   return {
     settings: {
       encrypt: randomBytes(32).toString('base64'),
-      ...(compareVersions(program.version, '1.12') >= 0 ? { tls: { defaults: tls } } : tls),
+      ...(isAtLeast(program.version, '1.12') ? { tls: { defaults: tls } } : tls),
     },
     // The server's certificate is also valid for clients.
     connection: { caFile, clientCert, clientKey },

@@ -3,7 +3,7 @@ import { hasCode } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model/model';
 import { defined } from '../../core/util/defined';
 import { truncatedListText } from '../../text/figures';
-import { compareReleases } from '../shared/raft/versions';
+import { compareVersions } from '../../core/util/versions';
 import { ifDenied, type NomadClient } from './api/client';
 import { connectionWarnings } from './api/fields';
 import { nomadErrors } from './errors';
@@ -55,7 +55,7 @@ export async function readStatus(client: NomadClient, signal: AbortSignal): Prom
     const voter = peers.includes(address) && nonvoter === undefined;
     return { name: Name, address, leader: address === leader, voter, healthy: Status === 'alive' };
   });
-  const [version] = members.map(({ Tags }) => Tags.build).sort(compareReleases);
+  const [version] = members.map(({ Tags }) => Tags.build).sort(compareVersions);
   const unseen =
     gossip === undefined
       ? []

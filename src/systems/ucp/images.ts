@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { RunContext } from '../../core/ports';
+import { compareVersions } from '../../core/util/versions';
 import { callEngine } from '../docker/engine/callEngine';
 import type { DockerEngine } from '../docker/engine/engine';
 
@@ -8,30 +9,21 @@ interface VersionParts {
   major: number;
   minor: number;
   patch: number;
-  /** The suffix after the numbers: `-rc1`. */
-  rest: string;
 }
 
 /** Parses `3.2.6`. Returns undefined for an invalid version. */
 export function parseVersion(version: string): VersionParts | undefined {
-  const match = /^(\d{1,4})\.(\d{1,4})\.(\d{1,4})([-+.][\w.+-]{1,40})?$/.exec(version);
+  const match = /^(\d{1,4})\.(\d{1,4})\.(\d{1,4})(?:[-+.][\w.+-]{1,40})?$/.exec(version);
   if (match === null) return undefined;
-  const [, major, minor, patch, rest = ''] = match;
-  return { major: Number(major), minor: Number(minor), patch: Number(patch), rest };
-}
-
-/** Whether a version is `major.minor` or newer. */
-export function isAtLeast(version: string, major: number, minor: number): boolean {
-  const parts = parseVersion(version);
-  if (parts === undefined) return false;
-  return parts.major > major || (parts.major === major && parts.minor >= minor);
+  const [, major, minor, patch] = match;
+  return { major: Number(major), minor: Number(minor), patch: Number(patch) };
 }
 
 /** First patch of 3.1, 3.2 and 3.3 that Mirantis published under its own name (Mirantis/launchpad, mke_config.go). */
 const FIRST_MIRANTIS_PATCH: Readonly<Record<number, number>> = { 1: 15, 2: 8, 3: 2 };
 
 /** The vendor's repository of the image of a version. */
-export function vendorRepository({ major, minor, patch }: Omit<VersionParts, 'rest'>): string {
+export function vendorRepository({ major, minor, patch }: VersionParts): string {
   const isRenamed = major >= 3 && (minor > 3 || patch >= (FIRST_MIRANTIS_PATCH[minor] ?? Infinity));
   return isRenamed ? 'mirantis/ucp' : 'docker/ucp';
 }
@@ -45,14 +37,6 @@ export function repositoryFor(version: string, image: string | undefined): strin
   const parts = parseVersion(version);
   if (parts === undefined || ![2, 3].includes(parts.major)) return undefined;
   return image ?? vendorRepository(parts);
-}
-
-/** Negative where `one` is older. */
-export function compareVersions(one: string, other: string): number {
-  const a = parseVersion(one);
-  const b = parseVersion(other);
-  if (a === undefined || b === undefined) return one < other ? -1 : one > other ? 1 : 0;
-  return a.major - b.major || a.minor - b.minor || a.patch - b.patch || (a.rest < b.rest ? -1 : 1);
 }
 
 /** A UCP image on an engine. */

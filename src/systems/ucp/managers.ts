@@ -1,11 +1,11 @@
 import type { RunContext } from '../../core/ports';
 import { listText } from '../../text/figures';
+import { compareVersions } from '../../core/util/versions';
 import { callEngine } from '../docker/engine/callEngine';
 import type { NodeEngine, ReachedEngines } from '../docker/cluster/engines';
 import { nodeNames } from '../docker/cluster/nodeNames';
 import { isLeaderlessError } from '../docker/cluster/nodes';
 import type { SwarmNode } from '../docker/engine/apiSchemas';
-import { isOlderApiVersion } from '../docker/engine/apiText';
 import type { DockerEngine } from '../docker/engine/engine';
 import { listNodes } from '../docker/swarm/recovery/survey';
 import type { UcpConnections } from './api/connections';
@@ -93,7 +93,7 @@ export async function readManagers(
     managers: [...configured.filter(isManager), ...others],
     nodes,
     instance: reached.all.find(({ clusterId }) => clusterId !== undefined)?.clusterId,
-    version: versions.sort((a, b) => (isOlderVersion(a, b) ? 1 : -1))[0],
+    version: versions.sort((a, b) => compareVersions(b, a))[0],
   };
 }
 
@@ -217,11 +217,4 @@ async function readController(
     running,
     healthy: running && !/\((unhealthy|health: starting)\)/.test(status),
   };
-}
-
-function isOlderVersion(a: string, b: string): boolean {
-  const [short, other] = [a, b].map((text) => text.replace(/^v/, '')) as [string, string];
-  if (isOlderApiVersion(short, other)) return true;
-  const patch = (text: string) => Number(/^\d+\.\d+\.(\d+)/.exec(text)?.[1] ?? 0);
-  return !isOlderApiVersion(other, short) && patch(short) < patch(other);
 }

@@ -1,11 +1,12 @@
 import { productName } from './archive/layout';
 import { isAbsent, isInstalled, type UcpInstallation } from './installed';
 import { pingResultText } from './health/ping';
-import { isAtLeast, type UcpImage } from './images';
+import type { UcpImage } from './images';
 import { UNINSTALL_EFFECTS } from './restore/uninstall';
 import { commentText, shellWord } from '../../text/escape';
 import type { ManagersHealth } from './health/managerHealth';
 import type { Recovery, RecoveryQuestion, RecoveryStep } from '../../core/ports';
+import { isAtLeast } from '../../core/util/versions';
 
 const NO_QUORUM = { state: 'waiting', reason: 'The swarm has no quorum yet.' } as const;
 const SOCKET_OPTION = '-v /var/run/docker.sock:/var/run/docker.sock';
@@ -83,7 +84,7 @@ function imageOf(ucpState: UcpState | undefined): string {
 
 function backupStep(ucpState: UcpState | undefined): RecoveryStep {
   const version = ucpState?.installed.version;
-  const old = version !== undefined && !isAtLeast(version, 3, 2);
+  const old = version !== undefined && !isAtLeast(version, '3.2');
   const options = old ? `--id ${shellWord(ucpState?.instance ?? 'ID')}` : '--no-passphrase';
   return {
     id: 'ucpBackup',

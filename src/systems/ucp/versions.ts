@@ -3,6 +3,7 @@ import { productTitle, type UcpRule } from './archive/layout';
 import { ucpErrors } from './errors';
 import { vendorRepository } from './images';
 import { counted } from '../../text/figures';
+import { isAtLeast } from '../../core/util/versions';
 
 /** A version of UCP or MKE, and how its commands behave. */
 export interface UcpVersion {
@@ -57,8 +58,6 @@ export function resolveUcpVersion(text: string, image?: string): UcpVersion {
   if (major < 2) {
     throw ucpErrors.tooOld({ message: `UCP ${plain} is older than 2.0.` });
   }
-  const atLeast = (wantedMajor: number, wantedMinor: number) =>
-    major > wantedMajor || (major === wantedMajor && minor >= wantedMinor);
   const repository = image ?? vendorRepository({ major, minor, patch: Number(patch) });
   return {
     text: plain,
@@ -67,12 +66,12 @@ export function resolveUcpVersion(text: string, image?: string): UcpVersion {
     title: productTitle(plain),
     repository,
     image: `${repository}:${plain}`,
-    takesId: !atLeast(3, 2),
-    stopsContainers: !atLeast(3, 2),
-    choosesPassphrase: atLeast(3, 2),
-    minPassphraseLength: atLeast(3, 0) ? 12 : 1,
-    rule: atLeast(3, 2) ? 'current' : 'older',
-    isDocumented: !atLeast(3, 10),
+    takesId: !isAtLeast(plain, '3.2'),
+    stopsContainers: !isAtLeast(plain, '3.2'),
+    choosesPassphrase: isAtLeast(plain, '3.2'),
+    minPassphraseLength: isAtLeast(plain, '3.0') ? 12 : 1,
+    rule: isAtLeast(plain, '3.2') ? 'current' : 'older',
+    isDocumented: !isAtLeast(plain, '3.10'),
   };
 }
 

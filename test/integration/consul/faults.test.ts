@@ -3,7 +3,7 @@ import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
-import { compareReleases } from '../../../src/systems/shared/raft/versions';
+import { compareVersions } from '../../../src/core/util/versions';
 import { type RunningConsul, startConsul } from '../../programs/consul/server';
 import { waitFor } from '../../programs/wait';
 import { type FaultProxy, startFaultProxy } from '../../support/faultProxy';
@@ -115,7 +115,7 @@ describe('Consul: over a faulty connection', function () {
       await requestOk(consul, 'PUT', '/v1/acl/auth-method', { Name, Type: 'jwt', Config });
     try {
       assert.deepEqual(await backUpIfListFails(401, 'ACL support disabled'), green);
-      const savesAll = compareReleases(consul.version, '1.9.5') >= 0;
+      const savesAll = compareVersions(consul.version, '1.9.5') >= 0;
       for (const [status, body] of [
         [403, 'Permission denied'],
         [500, 'out of memory'],

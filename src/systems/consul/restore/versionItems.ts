@@ -9,7 +9,7 @@ import {
 } from '../../../core/model/planLines';
 import type { SnapshotReport } from '../../../core/ports';
 import type { PlanCode } from '../../../core/model/planCodes';
-import { compareVersions } from '../../shared/raft/versions';
+import { compareMinorVersions } from '../../../core/util/versions';
 import type { ConsulClient } from '../api/client';
 import { listFact } from '../snapshot/report';
 import {
@@ -77,7 +77,7 @@ export function versionItems(content: SnapshotReport, versions: Versions): Resto
     madeBy !== undefined &&
       (target === undefined
         ? isOtherCluster === true && `The cluster may be older than the backup. ${NO_VERSION}`
-        : compareVersions(madeBy, target) > 0 && 'A newer version made the backup.'),
+        : compareMinorVersions(madeBy, target) > 0 && 'A newer version made the backup.'),
     refusedKinds.length > 0 &&
       `The cluster does not know configuration entries of the kinds ${refusedKinds.join(', ')}.`,
     others.length > 0 && `The backup has records of the types ${others.join(', ')}.`,
@@ -124,9 +124,9 @@ function isDoubted(name: string, versions: Versions): boolean {
   if (!isSameOrNewer(versions)) return true;
   // If the version that wrote these records does not show its edition, then that of the cluster may not either.
   if (isEnterpriseType(name)) return isEnterpriseVersion(madeBy);
-  return type?.removed !== undefined && compareVersions(target, madeBy) > 0;
+  return type?.removed !== undefined && compareMinorVersions(target, madeBy) > 0;
 }
 
 function isSameOrNewer({ target, madeBy }: Versions): boolean {
-  return target !== undefined && madeBy !== undefined && compareVersions(target, madeBy) >= 0;
+  return target !== undefined && madeBy !== undefined && compareMinorVersions(target, madeBy) >= 0;
 }

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { SnapshotReport } from '../../../core/ports';
 import { parseJson } from '../../../core/util/parseJson';
 import { counted, truncatedListText } from '../../../text/figures';
-import { compareReleases } from '../../shared/raft/versions';
+import { compareVersions } from '../../../core/util/versions';
 import { UNLOADABLE } from '../planCodes';
 import { listFact } from './report';
 
@@ -37,7 +37,7 @@ export function brokenRules(facts: Facts): BrokenRule[] {
   const rules = [
     ...refusedChecks(facts, 'checksInOtherCase', (name) => `spells the node "${name}"`, {
       versions: `Consul before ${IGNORES_CASE_SINCE}`,
-      appliesTo: (version) => compareReleases(version, IGNORES_CASE_SINCE) < 0,
+      appliesTo: (version) => compareVersions(version, IGNORES_CASE_SINCE) < 0,
     }),
     ...refusedChecks(facts, 'checksOfOtherNode', (name) => `names the node "${name}"`),
     ...refusedChecks(facts, 'checksWithoutService', (id) => `names the missing service "${id}"`),
@@ -48,7 +48,7 @@ export function brokenRules(facts: Facts): BrokenRule[] {
       text: `The snapshot has ${counted(tokens, 'ACL token')} without an accessor.`,
       remedy: 'Replace these tokens, which are from before Consul 1.4.',
       versions: `Consul ${NEEDS_ACCESSOR_SINCE} and later`,
-      appliesTo: (version) => compareReleases(version, NEEDS_ACCESSOR_SINCE) >= 0,
+      appliesTo: (version) => compareVersions(version, NEEDS_ACCESSOR_SINCE) >= 0,
     });
   }
   if (facts['hasVirtualIpsWithoutPeer'] === true) {
@@ -56,7 +56,7 @@ export function brokenRules(facts: Facts): BrokenRule[] {
       text: 'The snapshot has virtual IPs in the format of Consul 1.11 and 1.12.',
       remedy: 'Upgrade to Consul 1.13.1 or later.',
       versions: `Consul ${MISREADS_VIRTUAL_IPS}`,
-      appliesTo: (version) => compareReleases(version, MISREADS_VIRTUAL_IPS) === 0,
+      appliesTo: (version) => compareVersions(version, MISREADS_VIRTUAL_IPS) === 0,
     });
   }
   return rules;

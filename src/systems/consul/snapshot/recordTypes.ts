@@ -1,4 +1,5 @@
-import { compareVersions } from '../../shared/raft/versions';
+import { compareMinorVersions } from '../../../core/util/versions';
+
 
 /** A kind of record in a Consul snapshot (hashicorp/consul agent/structs/structs.go, MessageType). */
 interface RecordType {
@@ -111,6 +112,6 @@ export function isEnterpriseVersion(version: string): boolean {
 export function readsRecordType(version: string, name: string): boolean {
   const type = byName.get(name);
   if (type === undefined) return isEnterpriseVersion(version) && isEnterpriseType(name);
-  if (type.since !== undefined && compareVersions(version, type.since) < 0) return false;
-  return type.removed === undefined || compareVersions(version, type.removed) < 0;
+  if (type.since !== undefined && compareMinorVersions(version, type.since) < 0) return false;
+  return type.removed === undefined || compareMinorVersions(version, type.removed) < 0;
 }

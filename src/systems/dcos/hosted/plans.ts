@@ -18,6 +18,7 @@ import type {
   HostedRestoreLines,
 } from '../../../core/ports';
 import { counted, truncatedListText } from '../../../text/figures';
+import { compareMinorVersions } from '../../../core/util/versions';
 import type { DcosApi } from '../api/dcosApi';
 import type { DcosConnections } from '../api/connections';
 import { dcosErrors } from '../errors';
@@ -151,7 +152,7 @@ export function requireBackup(api: DcosApi, list: readonly ApiBackup[], id: stri
 
 /** Returns a blocker if another release made the backup. The documentation does not say whether releases are compatible. */
 export function versionLines(backup: string, cluster: string | undefined): PlanLine[] {
-  if (backup === '' || cluster === undefined || isSameRelease(backup, cluster)) return [];
+  if (backup === '' || cluster === undefined || compareMinorVersions(backup, cluster) === 0) return [];
   return [
     blocker(
       'dcos.version',
@@ -160,12 +161,6 @@ export function versionLines(backup: string, cluster: string | undefined): PlanL
       { acceptable: true },
     ),
   ];
-}
-
-/** 1.10, 1.10.3 and 1.10.4 are the same release. */
-function isSameRelease(version: string, other: string): boolean {
-  const releaseOf = (text: string) => text.split('.').slice(0, 2).join('.');
-  return releaseOf(version) === releaseOf(other);
 }
 
 function killedTasksLine({ created }: HostedBackup): PlanLine {

@@ -4,6 +4,7 @@ import { coreErrors } from '../../../core/errors';
 import type { SnapshotReport } from '../../../core/ports';
 import { VERSION } from '../../../core/version';
 import { assertKnownVersion, snapshotErrors } from '../../../archives/snapshotErrors';
+import { isAtLeast } from '../../../core/util/versions';
 import {
   countMismatchError,
   missingMemberError,
@@ -128,7 +129,7 @@ export class HeadReader {
 export function assertNotNewer(manifest: unknown): void {
   const by = z.object({ by: z.string().regex(/^\d+\.\d+\.\d+[\w.+-]{0,40}$/) }).safeParse(manifest)
     .data?.by;
-  if (by === undefined || by.localeCompare(VERSION, 'en', { numeric: true }) <= 0) return;
+  if (by === undefined || isAtLeast(VERSION, by)) return;
   throw snapshotErrors.unknownFormat({
     message: `Cluster Backup ${by} made this backup. It has parts that version ${VERSION} does not know.`,
   });

@@ -19,6 +19,7 @@ import { withDesktopPaths } from '../desktop/desktopEngine';
 import { PodmanAwareEngine } from '../podman/podmanEngine';
 import { FolderNames } from '../desktop/folderNames';
 import type { Environment } from '../../../core/util/environment';
+import { compareMinorVersions, isAtLeast } from '../../../core/util/versions';
 
 /** How many nodes are asked at once. */
 export const PARALLEL_NODES = 8;
@@ -380,8 +381,7 @@ export function newestManager(engines: readonly NodeEngine[]): NodeEngine | unde
 
 /** Compares major and minor versions only, because patch releases do not change definitions. */
 export function isNewerEngineVersion(one: string | undefined, other: string | undefined): boolean {
-  const [a, b] = [one, other].map((version) => /^\d+\.\d+/.exec(version ?? '')?.[0]);
-  return a !== undefined && b !== undefined && a.localeCompare(b, 'en', { numeric: true }) > 0;
+  return isAtLeast(other, '1') && compareMinorVersions(one, other) > 0;
 }
 
 /** Returns an engine's ID, or its host name if it has none. */

@@ -29,10 +29,3 @@ export function parseEngineMessage(text: string): string {
   const line = maskSharePasswords(message.replace(/\s+/g, ' ').trim());
   return line.slice(0, 2000).replace(/\.$/, '');
 }
-
-/** Whether one API version, such as 1.41, is older than another. */
-export function isOlderApiVersion(a: string, b: string): boolean {
-  const [majorA = 0, minorA = 0] = a.split('.').map(Number);
-  const [majorB = 0, minorB = 0] = b.split('.').map(Number);
-  return majorA < majorB || (majorA === majorB && minorA < minorB);
-}

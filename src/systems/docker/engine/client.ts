@@ -10,7 +10,7 @@ import { Link } from '../../shared/http/link';
 import { type HttpReply, toReply } from '../../shared/http/reply';
 import { withRetries } from '../../shared/http/retryPolicy';
 import { parseExact, stringifyExact } from '../../shared/exactJson';
-import { parseEngineMessage, isOlderApiVersion, withQuery } from './apiText';
+import { parseEngineMessage, withQuery } from './apiText';
 import { AttachedStream } from './attach';
 import { createEnginePool } from './connections';
 import type { AttachRequest, EngineRequest, ProbedEngine, RegistryLogin } from './engine';
@@ -28,6 +28,7 @@ import { isRepeatable } from './repeatable';
 import { readEngineResponse } from './responseText';
 import type { EngineTarget } from './target';
 import type { Environment } from '../../../core/util/environment';
+import { isAtLeast } from '../../../core/util/versions';
 
 /** Docker 1.13, the first version with all endpoints in use. */
 const OLDEST_API = '1.25';
@@ -91,7 +92,7 @@ class EngineClient implements ProbedEngine {
         message: `What answers at ${this.where} does not report its Docker API version. It is not a Docker engine, or is older than API 1.25.`,
       });
     }
-    if (isOlderApiVersion(engineVersion, OLDEST_API)) {
+    if (!isAtLeast(engineVersion, OLDEST_API)) {
       throw dockerErrors.apiTooOld({
         message: `The Docker engine at ${this.where} has API ${engineVersion}; ${OLDEST_API} or newer is needed.`,
       });

@@ -1,5 +1,5 @@
 import pLimit from 'p-limit';
-import { isOlderApiVersion } from '../engine/apiText';
+import { isAtLeast } from '../../../core/util/versions';
 import type { DockerEngine } from '../engine/engine';
 import { EngineStatusError } from '../engine/errors';
 import type { HelperMount } from './helperMounts';
@@ -48,7 +48,7 @@ export class PathContainers {
   async expect(paths: readonly string[], signal: AbortSignal): Promise<void> {
     const share = async () => {
       if (await this.#isPodman(signal)) return;
-      if (isOlderApiVersion(await this.engine.apiVersion(signal), SHALLOW_API)) return;
+      if (!isAtLeast(await this.engine.apiVersion(signal), SHALLOW_API)) return;
       const added = paths.filter((path) => !this.#kept.has(path));
       if (added.length > 1 && this.#created < MAX_KEPT) await this.#keep(added, signal);
     };

@@ -1,4 +1,5 @@
 import type { FoundNode, FoundNodes } from '../../../core/model/inventory';
+import { isAtLeast } from '../../../core/util/versions';
 import { textAt } from '../../shared/jsonValues';
 import type { NodeEngine, ReachedEngines } from '../cluster/engines';
 import { lastingIdOf } from '../cluster/nodeNames';
@@ -23,7 +24,7 @@ export function findNodes(
 }
 
 export function isRecentDocker(on: NodeEngine): boolean {
-  return !isPodman(on) && Number.parseInt(on.info.ServerVersion ?? '', 10) >= 24;
+  return !isPodman(on) && isAtLeast(on.info.ServerVersion, '24');
 }
 
 function swarmNodes({ all }: ReachedEngines, { definitions }: ClusterDefinitions): FoundNode[] {

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import type { RestoreRecord } from '../../../core/model/restoreRecord';
+import { isAtLeast } from '../../../core/util/versions';
 import { callEngine, type EngineCall } from '../engine/callEngine';
 import { isNewerEngineVersion, type NodeEngine, type ReachedEngines } from '../cluster/engines';
 import { nodeNames } from '../cluster/nodeNames';
@@ -12,7 +13,6 @@ import {
   serviceSchema,
   volumesSchema,
 } from '../engine/apiSchemas';
-import { isOlderApiVersion } from '../engine/apiText';
 import type { DockerEngine } from '../engine/engine';
 import { dockerErrors, unlessNotFound } from '../engine/errors';
 import { compareCodeUnits, listAt, objectAt, textAt } from '../../shared/jsonValues';
@@ -201,14 +201,14 @@ const PLUGIN_API = '1.31';
 
 async function readSwarmObjects(engine: DockerEngine, signal: AbortSignal) {
   const api = await engine.apiVersion(signal);
-  if (isOlderApiVersion(api, OLDEST_SWARM_API)) {
+  if (!isAtLeast(api, OLDEST_SWARM_API)) {
     throw dockerErrors.apiTooOld({
       message: `The Docker engine at ${engine.where} speaks API ${api}; backups of a swarm need ${OLDEST_SWARM_API} or newer.`,
       next: 'Update the engine to Docker 17.06 or newer.',
     });
   }
   // dockerode's types lack this filter.
-  const runtimes: object = isOlderApiVersion(api, PLUGIN_API)
+  const runtimes: object = !isAtLeast(api, PLUGIN_API)
     ? {}
     : { filters: { runtime: ['container', 'plugin'] } };
   const list = (call: EngineCall, purpose: string) =>

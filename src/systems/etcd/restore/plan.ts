@@ -3,6 +3,7 @@ import type { PlanLine } from '../../../core/model/plan';
 import { applicableLines, blocker, warning, unlistedCode } from '../../../core/model/planLines';
 import type { WholeRestorePlan, WholeRestoreRequest } from '../../../core/ports';
 import { applicableEntries } from '../../../core/model/sheet';
+import { compareMinorVersions } from '../../../core/util/versions';
 import { type EtcdCluster, listMembers } from '../api/cluster';
 import { etcdConnectionSchema } from '../api/fields';
 import { etcdErrors } from '../errors';
@@ -91,7 +92,6 @@ function warningsOf(
   { hasHash, hasAlarms, authRevision, version = '' }: EtcdFacts,
   liveVersion = '',
 ): PlanLine[] {
-  const minorOf = (text: string) => Number(text.split('.')[1]);
   return applicableLines(
     !hasHash && warning('etcd.noHash', 'The steps skip the check of the hash', NO_HASH.text),
     hasAlarms &&
@@ -100,7 +100,7 @@ function warningsOf(
         'The snapshot contains an alarm',
         'etcd refuses writes until the last step disarms the alarm. If the alarm was CORRUPT, the data may be damaged: use an earlier backup if you can.',
       ),
-    minorOf(version) > minorOf(liveVersion) &&
+    liveVersion !== '' && compareMinorVersions(version, liveVersion) > 0 &&
       warning(
         'etcd.olderVersion',
         `The snapshot is from etcd ${version}, but the cluster runs ${liveVersion}`,

@@ -9,8 +9,8 @@ import {
 } from '../../../core/model/planLines';
 import type { SnapshotReport, WholeRestorePlan, WholeRestoreRequest } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
+import { isAtLeast } from '../../../core/util/versions';
 import { isFromOtherServers } from '../../shared/raft/otherServers';
-import { compareVersions } from '../../shared/raft/versions';
 import type { NomadClient } from '../api/client';
 import { hasAllPermissions, readToken, type TokenInUse } from '../api/token';
 import { type ClientNode, readReadyClients } from '../inventory';
@@ -194,7 +194,7 @@ async function keysOnDisk(
   version: string | undefined,
   signal: AbortSignal,
 ): Promise<string[]> {
-  if (version === undefined || compareVersions(version, '1.9') >= 0) return [];
+  if (version === undefined || isAtLeast(version, '1.9')) return [];
   const schema = z.array(z.object({ KeyID: z.string() })).nullable();
   const keys = await client.find('/v1/operator/keyring/keys', schema, {
     purpose: 'list its root keys',

@@ -1,7 +1,7 @@
 import type { PlanLine } from '../../../core/model/plan';
 import { blocker, info } from '../../../core/model/planLines';
 import type { SnapshotReport } from '../../../core/ports';
-import { compareReleases, compareVersions } from '../../shared/raft/versions';
+import { compareMinorVersions, compareVersions } from '../../../core/util/versions';
 import { nomadFactsOf } from '../snapshot/facts';
 import { firstVersionOf, isEnterpriseType } from '../snapshot/recordTypes';
 
@@ -31,23 +31,23 @@ export function versionLines(
     ];
   const types = nomadFactsOf(content).recordTypes;
   const tooNew = types.filter(
-    (name) => compareReleases(target, firstVersionOf(name, target) ?? target) < 0,
+    (name) => compareVersions(target, firstVersionOf(name, target) ?? target) < 0,
   );
   const needed = tooNew
     .map((name) => firstVersionOf(name, target) ?? '')
-    .sort(compareReleases)
+    .sort(compareVersions)
     .at(-1);
   if (needed !== undefined) {
     const detail = `It does not support these record types: ${tooNew.join(', ')}. ${RISK} Upgrade all servers to ${madeBy ?? needed} or later.`;
     return [blocker('nomad.tooOld', `Nomad ${target} is too old to read the backup`, detail)];
   }
   // hashicorp/nomad#24412
-  if (compareReleases(target, '1.9.2') === 0 && types.includes('TimeTable')) {
+  if (compareVersions(target, '1.9.2') === 0 && types.includes('TimeTable')) {
     const detail =
       'It stops reading at the record type TimeTable, and reports success with most data missing. Upgrade all servers to 1.9.3 or later.';
     return [blocker('nomad.tooOld', `Nomad ${target} can't read the backup`, detail)];
   }
-  const isOlder = madeBy !== undefined && compareVersions(target, madeBy) < 0;
+  const isOlder = madeBy !== undefined && compareMinorVersions(target, madeBy) < 0;
   const mayBeOlder = isOlder || madeBy === undefined;
   const unknown = types.filter(
     (name) =>

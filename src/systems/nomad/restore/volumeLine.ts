@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { PlanLine } from '../../../core/model/plan';
 import { warning } from '../../../core/model/planLines';
 import { truncatedListText } from '../../../text/figures';
-import { compareVersions } from '../../shared/raft/versions';
+import { compareMinorVersions } from '../../../core/util/versions';
 import type { NomadClient } from '../api/client';
 import { readList } from '../inventory';
 import type { NomadFacts } from '../snapshot/facts';
@@ -17,7 +17,7 @@ export async function volumeLine(
   signal: AbortSignal,
 ): Promise<PlanLine | false> {
   // An older server has no such list, and can't read the backup.
-  if (hostVolumes.length === 0 || compareVersions(version ?? '1.10', '1.10') < 0) return false;
+  if (hostVolumes.length === 0 || compareMinorVersions(version ?? '1.10', '1.10') < 0) return false;
   const schema = z.object({ ID: z.string() });
   const { items } = await readList(client, '/v1/volumes', schema, signal, { type: 'host' });
   const existing = new Set(items.map(({ ID }) => ID));

@@ -1,3 +1,5 @@
+import { isAtLeast } from '../../../core/util/versions';
+
 /*
  * The `backup` command of UCP and MKE writes an uncompressed tar, or an OpenPGP message around it. It contains the
  * engine's descriptions of UCP's containers (`./ucp-controller.json`), then UCP's named volumes as `./<volume>/<path>`
@@ -46,9 +48,7 @@ export function volumeOf(path: string): string {
 
 /** UCP was renamed to MKE in 3.3. */
 export function productName(version: string | undefined): 'UCP' | 'MKE' {
-  const [, major = '', minor = ''] = /^v?(\d+)\.(\d+)/.exec(version ?? '') ?? [];
-  const isMke = Number(major) > 3 || (Number(major) === 3 && Number(minor) >= 3);
-  return isMke ? 'MKE' : 'UCP';
+  return isAtLeast(version, '3.3') ? 'MKE' : 'UCP';
 }
 
 /** `Docker UCP 3.2.5`, `Mirantis MKE 3.8.1`. */

@@ -1,6 +1,6 @@
 import type { Duplex, Readable } from 'node:stream';
+import { isAtLeast } from '../../../core/util/versions';
 import { callEngine } from '../../docker/engine/callEngine';
-import { isOlderApiVersion } from '../../docker/engine/apiText';
 import { dockerErrors, isStatus } from '../../docker/engine/errors';
 import { readEngineResponse } from '../../docker/engine/responseText';
 import type { NodeEngine } from '../../docker/cluster/engines';
@@ -99,7 +99,7 @@ export class UcpCommandContainer {
   async start(signal: AbortSignal): Promise<{ exit: Promise<number> }> {
     const { engine } = this.on;
     const { purpose } = this.command;
-    const early = !isOlderApiVersion(await engine.apiVersion(signal), EARLY_WAIT_API_VERSION);
+    const early = isAtLeast(await engine.apiVersion(signal), EARLY_WAIT_API_VERSION);
     // Wait before starting, so that an immediate exit is not missed.
     const begun = early ? await this.#wait('next-exit', signal) : undefined;
     begun?.exit.catch(() => undefined);

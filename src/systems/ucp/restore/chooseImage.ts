@@ -1,10 +1,11 @@
 import { defined } from '../../../core/util/defined';
 import type { PlanLine, ListedQuestion } from '../../../core/model/plan';
 import { blocker, warning, info } from '../../../core/model/planLines';
+import { compareMinorVersions, compareVersions, isAtLeast } from '../../../core/util/versions';
 import { productName } from '../archive/layout';
 import { IF_INSTALLED } from '../capabilities';
 import { isInstalled } from '../installed';
-import { compareVersions, isAtLeast, parseVersion, type UcpImage } from '../images';
+import { parseVersion, type UcpImage } from '../images';
 import type { RestoreFacts } from './restoreFacts';
 
 /** The image for a restore, and the plan lines about it. */
@@ -29,12 +30,10 @@ const VERSION_DIFFERS = 'ucp.versionDiffers';
  * too (docker/docs, ee/admin/restore/restore-ucp.md; ee/ucp/admin/backups-and-disaster-recovery.md for 3.0).
  */
 export function canRestore(image: string, backup: string): boolean {
-  const a = parseVersion(image);
-  const b = parseVersion(backup);
-  if (a === undefined || b === undefined) return false;
+  if (parseVersion(image) === undefined || parseVersion(backup) === undefined) return false;
   if (image === backup) return true;
-  if (!isAtLeast(backup, 3, 2)) return false;
-  return a.major === b.major && a.minor === b.minor && compareVersions(image, backup) > 0;
+  if (!isAtLeast(backup, '3.2')) return false;
+  return compareMinorVersions(image, backup) === 0 && compareVersions(image, backup) > 0;
 }
 
 /** Whether something is uninstalled before the restore. */
@@ -53,7 +52,7 @@ export function chooseRestoreImage(facts: Facts): ImageDecision {
   const repository = facts.repositoryOf(version);
   if (repository === undefined)
     return { force: false, lines: [otherProductBlocker(version, questions)] };
-  if (!isAtLeast(version, 2, 1))
+  if (!isAtLeast(version, '2.1'))
     return { force: false, lines: [tooOldBlocker(version, questions)] };
   const lines = manifestVersion === undefined ? [assumedVersionLine(version, questions)] : [];
   const requested = facts.answers['image']?.trim();
@@ -80,7 +79,7 @@ export function chooseRestoreImage(facts: Facts): ImageDecision {
     return { image, force: false, lines: [...lines, suitableImageLine(facts, image, version)] };
   }
   // Only 3.2 and later can be forced to restore another version.
-  const canForce = isAtLeast(image.version, 3, 2);
+  const canForce = isAtLeast(image.version, '3.2');
   const accepted = canForce && facts.accepted.has(VERSION_DIFFERS);
   const line = versionDiffersLine(facts, image, version, { canForce, accepted });
   return { ...(accepted && { image }), force: accepted, lines: [...lines, line] };
@@ -159,7 +158,7 @@ function imageQuestion({ images, answers }: Facts, used?: UcpImage): ListedQuest
 }
 
 function missingImageBlocker(facts: Facts, version: string, reference: string): PlanLine {
-  const mayBeLater = isAtLeast(version, 3, 2) && !uninstallsFirst(facts);
+  const mayBeLater = isAtLeast(version, '3.2') && !uninstallsFirst(facts);
   const later = mayBeLater ? ' or a later patch' : '';
   return blocker(
     'ucp.imageMissing',
@@ -193,7 +192,7 @@ function versionDiffersLine(
   version: string,
   { canForce, accepted }: { canForce: boolean; accepted: boolean },
 ): PlanLine {
-  const rule = !isAtLeast(version, 3, 2)
+  const rule = !isAtLeast(version, '3.2')
     ? `A backup of ${version} can be restored only by ${version}.`
     : !uninstallsFirst(facts)
       ? `A backup of ${version} can be restored only by the same minor version, with this patch or a later one.`

@@ -1,7 +1,7 @@
 import { defined } from '../../../core/util/defined';
 import type { PlanLine, ListedQuestion } from '../../../core/model/plan';
 import { blocker, warning, info } from '../../../core/model/planLines';
-import { isAtLeast } from '../images';
+import { isAtLeast } from '../../../core/util/versions';
 import { chosenHostAddress, isHostAddress, type RestoreFacts } from './restoreFacts';
 import { chooseRestoreImage } from './chooseImage';
 import type { SwarmManager, Membership } from '../health/managerHealth';
@@ -56,7 +56,7 @@ const SWARM_OPTIONS: readonly ListedQuestion[] = [
 
 function supportsSwarmOptions(facts: RestoreFacts): boolean {
   const version = chooseRestoreImage(facts).image?.version;
-  return version !== undefined && isAtLeast(version, 3, 2);
+  return version !== undefined && isAtLeast(version, '3.2');
 }
 
 function newSwarmLine(facts: RestoreFacts): PlanLine {

@@ -1,9 +1,9 @@
 import type { PlanLine, ListedQuestion } from '../../../core/model/plan';
 import { blocker, warning, info, applicableLines } from '../../../core/model/planLines';
+import { isAtLeast } from '../../../core/util/versions';
 import { productName } from '../archive/layout';
 import { isAbsent } from '../installed';
 import { membershipLines } from './membershipLines';
-import { isAtLeast } from '../images';
 import {
   forcesMinimums,
   chosenHostAddress,
@@ -157,7 +157,7 @@ function vendorRuleLine({ backup }: RestoreFacts): PlanLine | undefined {
   const { version } = backup;
   const older = backup.rule === 'older';
   // The archive's contents do not match the version in the manifest.
-  if (version !== undefined && older === isAtLeast(version, 3, 2)) {
+  if (version !== undefined && older === isAtLeast(version, '3.2')) {
     return warning(
       'ucp.ruleDiffers',
       `The archive looks like one of ${older ? 'UCP up to 3.1' : 'UCP 3.2 or later'}, but its manifest says ${version}`,
@@ -173,7 +173,7 @@ function vendorRuleLine({ backup }: RestoreFacts): PlanLine | undefined {
 /** UCP refuses small machines, such as those of a test cluster, without `--force-minimums` (3.2 and later). */
 function minimumsLine(facts: RestoreFacts): PlanLine | undefined {
   const version = chooseRestoreImage(facts).image?.version;
-  if (version === undefined || !isAtLeast(version, 3, 2)) return undefined;
+  if (version === undefined || !isAtLeast(version, '3.2')) return undefined;
   const isIgnored = forcesMinimums(facts);
   return (isIgnored ? warning : info)(
     'ucp.minimums',

@@ -2,13 +2,13 @@ import { coreErrors, isClusterBackupError } from '../../../core/errors';
 import type { PlanLine, ListedQuestion } from '../../../core/model/plan';
 import { info, blocker, warning } from '../../../core/model/planLines';
 import type { RunContext } from '../../../core/ports';
+import { isAtLeast } from '../../../core/util/versions';
 import type { NodeEngine } from '../../docker/cluster/engines';
 import { productName } from '../archive/layout';
 import type { UcpConnections } from '../api/connections';
 import { IF_INSTALLED } from '../capabilities';
 import { ucpErrors } from '../errors';
 import { isAbsent, isInstalled, mergeInstallations, readInstallation } from '../installed';
-import { isAtLeast } from '../images';
 import { runUcpCommand } from '../container/runCommand';
 import type { RestoreFacts } from './restoreFacts';
 import { chooseRestoreImage } from './chooseImage';
@@ -42,7 +42,7 @@ export function keepsNetworkPlugin({ answers }: Pick<Facts, 'answers'>): boolean
 
 /** Uninstalling empties /etc/cni by default (docs.mirantis.com/mke/3.5/cli-ref/mke-cli-uninstall.html). */
 function networkPluginQuestion(version: string, { answers }: Facts): ListedQuestion[] {
-  if (!isAtLeast(version, 3, 5)) return [];
+  if (!isAtLeast(version, '3.5')) return [];
   return [
     {
       answer: 'networkPlugin',
@@ -161,7 +161,7 @@ export async function uninstallUcp(
         command: 'uninstall-ucp',
         args: uninstallArguments(instance, keepsNetworkPlugin),
         // docs.mirantis.com/mke/3.8/cli-ref/mke-cli-uninstall.html
-        ...(isAtLeast(version, 3, 3) && { binds: ['/var/log:/var/log'] }),
+        ...(isAtLeast(version, '3.3') && { binds: ['/var/log:/var/log'] }),
         secrets: [],
         purpose: `uninstall ${name}`,
         // Longer than `timeouts.uninstall`, so that the latter applies first.

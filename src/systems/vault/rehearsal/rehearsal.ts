@@ -4,8 +4,8 @@ import type {
   SelfRestoringSystem,
   StartRehearsalSystem,
 } from '../../../core/ports';
+import { compareMinorVersions } from '../../../core/util/versions';
 import { hasHttpStatus } from '../../shared/http/jsonApi';
-import { compareVersions } from '../../shared/raft/versions';
 import { vaultErrors } from '../errors';
 import { KEYS_NEED } from '../needs';
 import { usesAutoUnseal, type VaultFacts, vaultFactsOf } from '../snapshot/facts';
@@ -53,7 +53,7 @@ function blame(error: unknown, here: string | undefined, original: string | unde
   if (!hasCode(error, 'hashicorpVault.notUnsealed') && !hasHttpStatus(error, 500)) return error;
   if (error instanceof Error && isWrongKey(error.cause)) return error;
   const message = messageOf(error);
-  if (here === undefined || original === undefined || compareVersions(here, original) >= 0)
+  if (here === undefined || original === undefined || compareMinorVersions(here, original) >= 0)
     return coreErrors.checkAfterRestore({ message });
   return vaultErrors.notUnsealed({
     message: `${message} The rehearsal used version ${here}, and the backup is from ${original}.`,

@@ -8,7 +8,7 @@ import {
 } from '../../../core/model/planLines';
 import { throwIfCancelled } from '../../../core/errors';
 import type { RunContext, WholeRestorePlan, WholeRestoreRequest } from '../../../core/ports';
-import { compareVersions } from '../../shared/raft/versions';
+import { compareMinorVersions } from '../../../core/util/versions';
 import type { VaultClient } from '../api/client';
 import type { VaultCluster } from '../api/cluster';
 import { readCapabilities, SNAPSHOT_PATH } from '../api/sys';
@@ -109,7 +109,7 @@ export function versionLine(
   target: string | undefined,
   accept?: readonly string[],
 ) {
-  if (!source || !target || compareVersions(source, target) <= 0) return undefined;
+  if (!source || !target || compareMinorVersions(source, target) <= 0) return undefined;
   const line = blocker(
     'hashicorpVault.version',
     `The backup is from version ${source}, and the cluster has the older version ${target}`,

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { RecordStat } from '../../../core/ports';
 import { parseJson } from '../../../core/util/parseJson';
+import { isAtLeast } from '../../../core/util/versions';
 import type { VaultFacts } from './facts';
 
 /** The start of an entry's path, its group and its noun. The first match counts. */
@@ -132,7 +133,7 @@ export class EntrySummary {
     const plugin = PLUGIN.exec(key)?.[1];
     if (plugin !== undefined && this.#plugins.size < MAX_PLUGINS) this.#plugins.add(plugin);
     const version = /^core\/versions\/(\d[\w.+-]{0,40})$/.exec(key)?.[1];
-    if (version !== undefined && version.localeCompare(this.#version, 'en', { numeric: true }) > 0)
+    if (version !== undefined && isAtLeast(version, this.#version))
       this.#version = version;
   }
 }

@@ -4,11 +4,11 @@ import { openEngine } from '../../../../src/systems/docker/engine/client';
 import type { DockerEngine } from '../../../../src/systems/docker/engine/engine';
 import { parseDockerConnection } from '../../../../src/systems/docker/engine/connectionFields';
 import { resolveEngineTarget } from '../../../../src/systems/docker/engine/target';
-import { isOlderApiVersion } from '../../../../src/systems/docker/engine/apiText';
 import {
   stopService,
   restartService,
 } from '../../../../src/systems/docker/cluster/stoppedServices';
+import { isAtLeast } from '../../../../src/core/util/versions';
 import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { engineRequest } from '../../../support/swarm/engineApi';
@@ -107,7 +107,7 @@ describe('Docker Swarm: a service that is stopped and started again @repeatable'
     const spec = everyField(named);
     const api = (await machine.docker('version', '--format', '{{.Server.APIVersion}}')).trim();
     const { ContainerSpec } = spec.TaskTemplate as { ContainerSpec: { Mounts: unknown[] } };
-    if (isOlderApiVersion(api, '1.42')) ContainerSpec.Mounts.pop();
+    if (!isAtLeast(api, '1.42')) ContainerSpec.Mounts.pop();
     return spec;
   }
 
@@ -118,7 +118,7 @@ describe('Docker Swarm: a service that is stopped and started again @repeatable'
     const read = leaves(before);
     const missing = [...leaves(spec)].flatMap(([path, value]) => {
       const since = apiVersionOfField(path);
-      if (since !== undefined && isOlderApiVersion(api, since)) return [];
+      if (since !== undefined && !isAtLeast(api, since)) return [];
       return read.get(path) === value || typeof value === 'object' ? [] : [path];
     });
     assert.deepEqual(missing, [], 'the engine does not have what was to be tried');

@@ -1,5 +1,5 @@
+import { isAtLeast } from '../../../../core/util/versions';
 import { objectAt, textAt, type JsonObject } from '../../../shared/jsonValues';
-import { isOlderApiVersion } from '../../engine/apiText';
 import type { DockerEngine } from '../../engine/engine';
 import { EngineStatusError, unlessNotFound } from '../../engine/errors';
 import { mainNetwork } from './references';
@@ -14,7 +14,7 @@ export async function addFixedMacAddress(
   container: JsonObject,
   signal: AbortSignal,
 ): Promise<void> {
-  if (!isOlderApiVersion(API_WITH_FIXED_MAC, await engine.apiVersion(signal))) return;
+  if (isAtLeast(API_WITH_FIXED_MAC, await engine.apiVersion(signal))) return;
   const request = { purpose: 'describe a container', api: API_WITH_FIXED_MAC, signal };
   let address: string | undefined;
   try {

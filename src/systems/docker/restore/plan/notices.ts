@@ -3,6 +3,7 @@ import { defined } from '../../../../core/util/defined';
 import type { PlannedChange, ListedQuestion, RestorePlanItem } from '../../../../core/model/plan';
 import { blocker, info, warning } from '../../../../core/model/planLines';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
+import { compareMinorVersions } from '../../../../core/util/versions';
 import { listAt, objectAt, valueAt } from '../../../shared/jsonValues';
 import type { Definition, SwarmManifest } from '../../archive/layout';
 import { suggestDumps } from '../dumps/suggestDumps';
@@ -181,9 +182,9 @@ function unsafeContentNotices({ source }: PlanInput): RestorePlanItem[] {
 function* versionNotices({ source, target }: PlanInput): Iterable<RestorePlanItem> {
   const backupVersion = source.manifest.engine.version;
   const targetVersion = target.engine.version;
-  const major = (version: string) => version.split('.').slice(0, 2).join('.');
-  if (backupVersion === '' || major(backupVersion) === major(targetVersion)) return;
-  const isOlder = targetVersion.localeCompare(backupVersion, 'en', { numeric: true }) < 0;
+  const order = compareMinorVersions(targetVersion, backupVersion);
+  if (backupVersion === '' || order === 0) return;
+  const isOlder = order < 0;
   yield (isOlder ? warning : info)(
     'swarm.engineVersion',
     `The backup was made with Docker ${backupVersion}, and the target has ${targetVersion}`,
