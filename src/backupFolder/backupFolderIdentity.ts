@@ -1,6 +1,5 @@
 import { lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { encodeTime, ulid } from 'ulid';
 import * as z from 'zod';
 import { defined } from '../core/util/defined';
@@ -14,6 +13,7 @@ import {
 import { FOLDER_MODE, renameSynced, writeNewFile } from '../host/fs/files';
 import { IDENTITY_FILE, TEMP_SUFFIX } from './names';
 import { newOwner } from '../host/locks/processOwner';
+import { poll } from '../core/util/poll';
 
 /**
  * The backup folders that this user has seen in each folder. They are stored outside the backup folder, because it may
@@ -30,7 +30,7 @@ const identitySchema = z.object({ version: z.literal(1), vault: z.string().min(1
 /** A larger file is not an identity file. */
 const MAX_IDENTITY_BYTES = 4096;
 /** Another process may have created the file but not yet written it. */
-const MAX_READ_ATTEMPTS = 10;
+const WRITE_SECONDS = 0.5;
 /** The identity file is the first file that is read, so the disks of a share may have to spin up. */
 const SPIN_UP_TIMEOUT_MS = 90_000;
 
@@ -131,11 +131,8 @@ export class BackupFolderIdentity {
       if (errnoOf(error) !== 'EEXIST') throw error;
     }
     const { mtimeMs, ino } = await lstat(path);
-    for (let attempts = 0; attempts < MAX_READ_ATTEMPTS; attempts++) {
-      const first = await this.read();
-      if (first !== undefined) return first;
-      await delay(50);
-    }
+    const first = await poll(() => this.read(), { seconds: WRITE_SECONDS });
+    if (first !== undefined) return first;
     // The process that created the file was interrupted before it wrote the ID. Several may repair it at once,
     // so the ID comes from the damaged file.
     const id =

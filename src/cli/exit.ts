@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { coreErrors } from '../core/errors';
+import { poll } from '../core/util/poll';
 
 /** The signals that the command line handles itself. */
 export const HANDLED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -18,9 +18,7 @@ export async function exitProcess(
 ): Promise<never> {
   // A file operation counts as pending until its callback has returned, and this may run inside that callback.
   await new Promise((resolve) => setImmediate(resolve));
-  const deadline = Date.now() + PENDING_IO_TIMEOUT_MS;
-  while (hasPendingIo() && Date.now() < deadline) await sleep(50);
-  if (hasPendingIo()) {
+  if (!(await poll(() => !hasPendingIo(), { seconds: PENDING_IO_TIMEOUT_MS / 1000 }))) {
     await warn(
       `A file operation does not respond, perhaps on a disconnected network share. The program was forced to end. The exit code would have been ${code}.\n`,
     );

@@ -1,9 +1,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
-import { throwIfCancelled } from '../../core/errors';
 import {
   notKnownBecause,
   type ScheduleTest,
@@ -11,6 +9,7 @@ import {
 } from '../../core/schedule/scheduleTest';
 import { jsonRecordText, tryReadJsonRecord, writePrivateFile } from '../../host/fs/jsonRecord';
 import { rm } from '../../host/fs/retryingFs';
+import { poll } from '../../core/util/poll';
 import type { Cli } from '../cli';
 
 // A setup asks the next agent of its configuration for a test. Files carry the request and the result, so the
@@ -18,7 +17,6 @@ import type { Cli } from '../cli';
 
 const START_SECONDS = 60;
 export const TEST_SECONDS = 90;
-const POLL_MS = 250;
 
 export interface FirstRun {
   /** Returns false if no agent takes the request in time, or once `mayStart` returns false. */
@@ -38,12 +36,8 @@ export async function withFirstRun<T>(cli: Cli, start: (run: FirstRun) => Promis
   const id = randomUUID();
   const request = await requestFileOf(cli);
   const reply = `${request}.${id}`;
-  const waitWhile = async (seconds: number, isPending: () => boolean | Promise<boolean>) => {
-    for (let waited = 0; waited < seconds * 1000 && (await isPending()); waited += POLL_MS) {
-      await delay(POLL_MS);
-      throwIfCancelled(cli.context.signal);
-    }
-  };
+  const waitWhile = (seconds: number, isPending: () => boolean | Promise<boolean>) =>
+    poll(async () => !(await isPending()), { seconds, signal: cli.context.signal });
   await writePrivateFile(request, jsonRecordText(id));
   try {
     return await start({

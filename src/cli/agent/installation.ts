@@ -1,12 +1,12 @@
 import { realpath } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { homeFolder } from '../../core/util/home';
 import { SERVICE_NAME } from '../../host/environment/schedulerFiles';
 import { readBuild } from '../../runtime/program/build';
 import { launcherOf, placeProgram } from '../../runtime/program/placeProgram';
 import { restartServiceWhenIdle } from '../../servers/agentService';
 import { findAgents, variablesOf } from '../../servers/agentSettings';
+import { poll } from '../../core/util/poll';
 import type { Cli } from '../cli';
 import { systemctl } from './jobs/service';
 import { programFile } from './programFile';
@@ -37,8 +37,8 @@ export async function installPackage(): Promise<void> {
 export async function restartService(cli: Cli): Promise<void> {
   await adoptAgentSettings(cli);
   const activities = await cli.services.activities();
-  while ((await activities.list(200)).some(({ state }) => state === 'running'))
-    await delay(POLL_MS, undefined, { signal: cli.context.signal });
+  const isIdle = async () => !(await activities.list(200)).some(({ state }) => state === 'running');
+  await poll(isIdle, { seconds: Infinity, signal: cli.context.signal, maxPauseMs: POLL_MS });
   // Without the first, systemd would leave the service stopped after five restarts in ten seconds.
   for (const verb of ['reset-failed', 'try-restart'])
     await systemctl(cli.terminal.env, verb, SERVICE_NAME);

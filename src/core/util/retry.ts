@@ -38,20 +38,6 @@ export function fixedPauses(
   return (error, failures) => (isTemporary(error) && failures < attempts ? pauseMs : undefined);
 }
 
-/** The pause before a condition is looked at again. It is short at first, because most are met soon, and grows to a second. */
-export function pollPauseMs(waitedMs: number): number {
-  return Math.min(1000, Math.max(100, waitedMs / 10));
-}
-
-/** A policy that waits for the end of a temporary state, until its pauses add up to `limitMs`. */
-export function polling(isTemporary: (error: unknown) => boolean, limitMs: number): RetryPolicy {
-  return (error, failures) => {
-    let waitedMs = 0;
-    for (let pauses = 1; pauses < failures; pauses++) waitedMs += pollPauseMs(waitedMs);
-    return isTemporary(error) && waitedMs < limitMs ? pollPauseMs(waitedMs) : undefined;
-  };
-}
-
 /** Doubles the pause with each failure, and takes 50% to 100% of it, so that many callers do not retry at once. */
 export function backOffMs(firstMs: number, failures: number): number {
   return firstMs * 2 ** (failures - 1) * (0.5 + Math.random() / 2);

@@ -4,14 +4,12 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import { readRunners } from '../../backupFolder/runners';
 import { agentErrors } from '../../core/agent/clusterProblem';
 import { addressOrSecretSchema, notificationHookSchema } from '../../core/config/hooks';
 import type { ClusterConfig } from '../../core/config/parse';
 import { secretReferenceSchema } from '../../core/config/secrets';
-import { throwIfCancelled } from '../../core/errors';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import { isRunByAgent } from '../../core/schedule/scheduleRunner';
 import { succeeds } from '../../core/util/catchErrors';
@@ -22,6 +20,7 @@ import { userFolders } from '../../host/environment/userFolders';
 import { jsonRecordText, tryReadJsonRecord, writePrivateFile } from '../../host/fs/jsonRecord';
 import { rm, unlink } from '../../host/fs/retryingFs';
 import { withFileTimeout } from '../../host/fs/smallFile';
+import { poll } from '../../core/util/poll';
 import { hashOf } from './recipients';
 
 const requestSchema = z.discriminatedUnion('of', [
@@ -50,7 +49,6 @@ const TAKE_MS = 30_000;
 const TAKE_BY_OTHER_MS = 5_000;
 /** Waiting notifications are sent too, and each attempt may take a minute. */
 const REPLY_MS = 10 * 60_000;
-const POLL_MS = 100;
 
 export const testRequestFile = (state: string, config: string): string =>
   join(state, `notification-test.${hashOf(config)}`);
@@ -79,12 +77,8 @@ export async function askSchedules<T>(
   const id = randomUUID();
   const file = testRequestFile(state, config);
   const reply = `${file}.${id}`;
-  const waitUntil = async (isDone: () => boolean, limitMs: number) => {
-    for (let waited = 0; waited < limitMs && !isDone(); waited += POLL_MS) {
-      await delay(POLL_MS);
-      throwIfCancelled(signal);
-    }
-  };
+  const waitUntil = (isDone: () => boolean, limitMs: number) =>
+    poll(isDone, { seconds: limitMs / 1000, signal });
   await writePrivateFile(file, jsonRecordText({ id, at: Date.now(), request }));
   try {
     if (installed !== undefined) await startScheduleRun(config, installed, env);

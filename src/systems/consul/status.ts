@@ -1,8 +1,8 @@
 import { defined } from '../../core/util/defined';
 import type { ClusterStatus, ServerStatus } from '../../core/model/model';
 import type { ClusterBackupError } from '../../core/errors';
-import { pollPauseMs, sleepUnlessCancelled } from '../../core/util/retry';
 import { listText } from '../../text/figures';
+import { poll } from '../../core/util/poll';
 import { addressText } from './api/address';
 import { targetWarnings } from './api/connection';
 import { consulErrors } from './errors';
@@ -133,14 +133,11 @@ export async function readSettledStatus(
   client: ConsulClient,
   signal: AbortSignal,
 ): Promise<ConsulStatus> {
-  const began = performance.now();
-  for (;;) {
-    const status = await readStatus(client, signal);
-    const settled = status.health !== 'noLeader' && status.healthView !== 'pending';
-    const waitedMs = performance.now() - began;
-    if (settled || waitedMs >= ELECTION_TIMEOUT_MS) return status;
-    await sleepUnlessCancelled(pollPauseMs(waitedMs), signal);
-  }
+  return poll(() => readStatus(client, signal), {
+    until: ({ health, healthView }) => health !== 'noLeader' && healthView !== 'pending',
+    seconds: ELECTION_TIMEOUT_MS / 1000,
+    signal,
+  });
 }
 
 /** Reads the parts that need permissions: the agent's configuration and the health of the servers. */

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
-import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfCancelled, coreErrors, messageOf } from '../../core/errors';
 import { shellScript } from '../../text/script';
 import type { Environment } from './http/settings';
 import { readSmallText } from '../../host/fs/smallFile';
+import { poll } from '../../core/util/poll';
 import runUntilStdinCloses from './runUntilStdinCloses.sh';
 
 /** How long a rehearsal system may take until it responds. */
@@ -108,13 +108,12 @@ export async function waitOrExplainFailure(
   signal: AbortSignal,
   timeoutMs = START_TIMEOUT_MS,
 ): Promise<string | undefined> {
-  const deadline = Date.now() + timeoutMs;
-  for (;;) {
+  const seconds = timeoutMs / 1000;
+  const read = async () => {
     throwIfCancelled(signal);
-    const end = ended();
-    if (end !== undefined) return end.words;
-    if (await probe()) return undefined;
-    if (Date.now() > deadline) return `it did not respond within ${timeoutMs / 1000} seconds`;
-    await delay(100);
-  }
+    return ended()?.words ?? (await probe());
+  };
+  const result = await poll(read, { seconds, signal });
+  if (result === true) return undefined;
+  return result === false ? `it did not respond within ${seconds} seconds` : result;
 }

@@ -13,7 +13,7 @@ import type {
   ServerTables,
   TablesByServer,
 } from '../../ports';
-import { pollPauseMs } from '../../util/pollPause';
+import { pollPauseMs } from '../../util/poll';
 import { withTimeLimit } from '../../util/timeLimit';
 import { readCurrentTables } from '../currentTables';
 import { watchedServers, type WatchedServer } from './followers';

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
+import { poll } from '../../../core/util/poll';
 import { sshOptions, type SshLogin, type SshService } from './command';
 import { SshConnection } from './connection';
 import { SSH_FAILED, SshError } from './failures';
@@ -49,10 +49,11 @@ export class MasterLogin {
   /** If the server refuses another session, ssh logs in for this connection. @throws `SshError` */
   async connect(): Promise<SshConnection> {
     // ssh creates the socket when it has logged in.
-    while (!existsSync(this.#socket)) {
+    const hasLoggedIn = () => {
       if (this.#failure !== undefined) throw this.#failure;
-      await delay(POLL_MS);
-    }
+      return existsSync(this.#socket);
+    };
+    await poll(hasLoggedIn, { seconds: Infinity, maxPauseMs: POLL_MS });
     return new SshConnection(
       this.#argumentsWith('ControlMaster=no'),
       this.login.env,

@@ -1,6 +1,7 @@
 import { hasCode } from '../../../core/errors';
 import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
-import { pollPauseMs, sleepUnlessCancelled } from '../../../core/util/retry';
+import { retry } from '../../../core/util/retry';
+import { poll, polling } from '../../../core/util/poll';
 import { consulErrors } from '../errors';
 import type { ConsulClient } from '../api/client';
 import {
@@ -54,9 +55,7 @@ export async function compareRestored(
   await checkMeshCa(client, content, context);
   if (content.notUnderstood !== undefined) return [];
   context.progress({ phase: 'Counting the contents of the cluster' });
-  const began = performance.now();
-  for (;;) {
-    const waitedMs = performance.now() - began;
+  const compare = async () => {
     const counts = await countClusterObjects(client, status, context.signal);
     const checks = compareCounts(content, counts).map((check): RestoreCheck =>
       check.name in counts || listsAllTypes(status.version)
@@ -70,9 +69,14 @@ export async function compareRestored(
       if (same !== undefined)
         checks.splice(1, 0, ignoreIfWrittenSince(same, counts['KVS'], content));
     }
-    if (checks.every(checkPasses) || waitedMs >= SETTLE_TIMEOUT_MS) return [...checks, write];
-    await sleepUnlessCancelled(pollPauseMs(waitedMs), context.signal);
-  }
+    return checks;
+  };
+  const checks = await poll(compare, {
+    until: (all) => all.every(checkPasses),
+    seconds: SETTLE_TIMEOUT_MS / 1000,
+    signal: context.signal,
+  });
+  return [...checks, write];
 }
 
 /** Compares the counts by record type, except for types written since the restore. */
@@ -107,23 +111,17 @@ function checkPasses(check: RestoreCheck): boolean {
 }
 
 async function waitForLeader(client: ConsulClient, context: RunContext): Promise<ConsulStatus> {
-  const began = performance.now();
   context.progress({ phase: 'Waiting for the cluster to elect a leader' });
-  for (;;) {
-    let failure: unknown;
-    try {
-      const status = await readStatus(client, context.signal);
-      if (status.health !== 'noLeader') return status;
-      failure = consulErrors.noLeader({
-        message: `${client.target.where} accepted the snapshot, but has had no leader in the two minutes since then.`,
-        next: 'Check the logs of the Consul servers.',
-      });
-    } catch (error) {
-      if (!hasCode(error, TRANSIENT)) throw error;
-      failure = error;
-    }
-    const waitedMs = performance.now() - began;
-    if (waitedMs > LEADER_TIMEOUT_MS) throw failure;
-    await sleepUnlessCancelled(pollPauseMs(waitedMs), context.signal);
-  }
+  const readWithLeader = async () => {
+    const status = await readStatus(client, context.signal);
+    if (status.health !== 'noLeader') return status;
+    throw consulErrors.noLeader({
+      message: `${client.target.where} accepted the snapshot, but has had no leader in the two minutes since then.`,
+      next: 'Check the logs of the Consul servers.',
+    });
+  };
+  const end = performance.now() + LEADER_TIMEOUT_MS;
+  const isWorthWaiting = (error: unknown) =>
+    hasCode(error, ['consul.noLeader', ...TRANSIENT]) && performance.now() < end;
+  return retry(readWithLeader, polling(isWorthWaiting, Infinity), context.signal);
 }

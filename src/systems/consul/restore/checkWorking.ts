@@ -2,7 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { coreErrors, hasCode, messageOf, throwIfCancelled } from '../../../core/errors';
 import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
-import { polling, retry } from '../../../core/util/retry';
+import { retry } from '../../../core/util/retry';
+import { polling } from '../../../core/util/poll';
 import { caRootsSchema } from '../api/apiSchemas';
 import type { ConsulClient } from '../api/client';
 import { hasExternalCa } from '../needs';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RunContext } from '../../../core/ports';
-import { pollPauseMs } from '../../../core/util/pollPause';
+import { pollPauseMs } from '../../../core/util/poll';
 import { valueAt } from '../../shared/jsonValues';
 import { type Cluster, type Located, orRefusal, Refusal } from './cluster';
 import { CLAIMS, EVENTS } from '../objects/known';

@@ -1,10 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { poll } from '../../../core/util/poll';
 import type { ApiRequest, KubernetesClient } from '../connection/client';
 import type { ApiResponse } from '../api/responses';
 
 /** A server whose pod is ready may still wait for its endpoints or its certificate. */
 const PATIENCE_MS = 45_000;
-const PAUSE_MS = 500;
 
 export const isWebhookFailure = (message: string): boolean =>
   /failed calling webhook|conversion webhook for .* failed/.test(message);
@@ -21,10 +20,7 @@ export async function sendWrite(
   client: KubernetesClient,
   request: ApiRequest,
 ): Promise<ApiResponse> {
-  for (;;) {
-    const response = await client.send(request);
-    const isExpected = performance.now() < (deadlines.get(client) ?? 0);
-    if (response.status < 500 || !isExpected || !isWebhookFailure(response.text)) return response;
-    await sleep(PAUSE_MS);
-  }
+  const isFinal = ({ status, text }: ApiResponse) =>
+    status < 500 || !isWebhookFailure(text) || performance.now() >= (deadlines.get(client) ?? 0);
+  return poll(() => client.send(request), { until: isFinal, seconds: Infinity });
 }

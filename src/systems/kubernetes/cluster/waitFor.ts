@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { poll } from '../../../core/util/poll';
 
 const WAIT_SECONDS = 90;
 
@@ -16,11 +16,7 @@ export async function waitFor<T>(
   seconds = WAIT_SECONDS,
   maxPauseMs = 1000,
 ): Promise<T> {
-  const end = performance.now() + seconds * 1000;
-  for (let pauseMs = 50; performance.now() < end; pauseMs = Math.min(maxPauseMs, pauseMs * 2)) {
-    const result = await ask();
-    if (result !== undefined && result !== false) return result;
-    await sleep(pauseMs);
-  }
+  const result = await poll(ask, { seconds, maxPauseMs });
+  if (result !== undefined && result !== false) return result;
   throw new StepError(`${failure} within ${seconds} seconds`);
 }

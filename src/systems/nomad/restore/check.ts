@@ -1,7 +1,8 @@
 import { coreErrors, hasCode, messageOf, throwIfCancelled } from '../../../core/errors';
 import type { RestoreCheck, RunContext, SnapshotReport } from '../../../core/ports';
-import { polling, pollPauseMs, retry, sleepUnlessCancelled } from '../../../core/util/retry';
+import { retry } from '../../../core/util/retry';
 import { truncatedListText } from '../../../text/figures';
+import { polling, poll } from '../../../core/util/poll';
 import type { NomadClient } from '../api/client';
 import { hasAllPermissions, readToken } from '../api/token';
 import { nomadErrors } from '../errors';
@@ -111,13 +112,11 @@ async function awaitClients(
   { signal, progress }: RunContext,
 ): Promise<string[]> {
   if (clients.length === 0) return [];
-  const began = performance.now();
   progress({ phase: 'Waiting for clients to register again' });
-  for (;;) {
+  const readAbsent = async () => {
     const ready = new Set((await readReadyClients(client, signal)).map(({ ID }) => ID));
-    const absent = clients.filter(({ ID }) => !ready.has(ID)).map(({ Name }) => Name);
-    const waitedMs = performance.now() - began;
-    if (absent.length === 0 || waitedMs >= client.target.timeouts.clients * 1000) return absent;
-    await sleepUnlessCancelled(pollPauseMs(waitedMs), signal);
-  }
+    return clients.filter(({ ID }) => !ready.has(ID)).map(({ Name }) => Name);
+  };
+  const seconds = client.target.timeouts.clients;
+  return poll(readAbsent, { until: (absent) => absent.length === 0, seconds, signal });
 }

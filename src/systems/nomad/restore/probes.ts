@@ -2,7 +2,8 @@
 import * as z from 'zod';
 import { coreErrors, hasCode, messageOf } from '../../../core/errors';
 import type { RestoreCheck, RunContext } from '../../../core/ports';
-import { polling, retry } from '../../../core/util/retry';
+import { retry } from '../../../core/util/retry';
+import { polling } from '../../../core/util/poll';
 import { HttpStatusError } from '../../shared/http/client';
 import { ifNotFound } from '../../shared/http/jsonApi';
 import type { NomadClient } from '../api/client';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { backOffMs, fixedPauses, polling, retry } from '../../../../src/core/util/retry';
+import { backOffMs, fixedPauses, retry } from '../../../../src/core/util/retry';
+import { polling } from '../../../../src/core/util/poll';
 
 /** Work that fails with "failure 1", "failure 2" … before it succeeds. */
 function failing(times: number) {

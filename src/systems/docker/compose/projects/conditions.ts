@@ -1,10 +1,10 @@
 import type { RunContext } from '../../../../core/ports';
+import { poll } from '../../../../core/util/poll';
 import type { NodeEngine } from '../../cluster/engines';
 import { objectAt, textAt, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import { conditionBetween, requiredContainers } from '../../objects/containers/order';
 import { inspectContainer, startContainer } from '../containers/replace';
-import { poll } from '../../changes/changeTask';
 import { hasCompleted, healthSeconds, keepsRunning } from './dependsOn';
 
 /** The time that a container gets to complete, if others wait for that. */

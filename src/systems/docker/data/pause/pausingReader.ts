@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf, throwIfCancelled } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import { listText } from '../../../../text/figures';
+import { poll } from '../../../../core/util/poll';
 import type { HelperContainers } from '../../helperContainers/helperContainers';
 import type { DockerEngine } from '../../engine/engine';
 import type { DockerConnections } from '../../cluster/connections';
@@ -254,20 +255,18 @@ export class PausingReader {
   /** Waits for the pauses of other backups, and ends those that were abandoned. */
   async #waitForOtherPauses(engine: DockerEngine): Promise<void> {
     const { signal, progress } = this.context;
-    for (;;) {
+    const readIfExpired = async () => {
       const records = [...(await readPauseRecords(engine, signal))];
       // An old record may name the containers of a current pause, so it is handled last.
-      if (records.every(([, record]) => isExpired(record))) {
-        const node = engine.where;
-        await resumeAbandonedPauses(
-          records.map(([id, record]) => ({ engine, node, id, record })),
-          this.context,
-        );
-        return;
-      }
+      if (records.every(([, record]) => isExpired(record))) return records;
       progress({ phase: 'Waiting for another backup of this cluster' });
-      await delay(POLL_INTERVAL_MS, undefined, { signal });
-    }
+      return undefined;
+    };
+    const expired = (await poll(readIfExpired, { seconds: Infinity, signal })) ?? [];
+    await resumeAbandonedPauses(
+      expired.map(([id, record]) => ({ engine, node: engine.where, id, record })),
+      this.context,
+    );
   }
 
   #eventsOf(engine: DockerEngine): Promise<EngineEvents> {

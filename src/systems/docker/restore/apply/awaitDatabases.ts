@@ -3,8 +3,8 @@ import { throwIfCancelled } from '../../../../core/errors';
 import type { ServerAnswer, ServerTables, TablesByServer } from '../../../../core/ports';
 import { ASK_SCRIPTS } from '../../../../databases/serverAnswer';
 import { listText } from '../../../../text/figures';
+import { poll } from '../../../../core/util/poll';
 import { serversOf } from '../../archive/layout';
-import { poll } from '../../changes/changeTask';
 import { isRehearsal } from '../../changes/rehearsal';
 import type { RunState } from './runState';
 
@@ -46,7 +46,7 @@ export async function awaitDatabases(run: RunState, servers: TablesByServer): Pr
     throwIfCancelled(signal);
     const isOverdue = performance.now() - began > PROCESS_MS;
     const hasStarted = (id: string) => (answers[id] ? answers[id].state !== 'starting' : isOverdue);
-    return ids.every(hasStarted) || undefined;
+    return ids.every(hasStarted);
   };
   await poll(haveStarted, { seconds: RECOVERY_SECONDS, signal });
 }

@@ -1,5 +1,5 @@
+import { poll } from '../../../../core/util/poll';
 import { textAt, valueAt } from '../../../shared/jsonValues';
-import { poll } from '../../changes/changeTask';
 import { isKeptStopped, staysFinished } from '../../changes/idlePrograms';
 import { BLOCKER_CODES, type TargetNode } from '../../changes/model';
 import { isRehearsal } from '../../changes/rehearsal';

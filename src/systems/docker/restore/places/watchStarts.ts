@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../../core/errors';
 import type { AskPrograms, PlannedData, RestoredAnswer, RunContext } from '../../../../core/ports';
-import { pollPauseMs } from '../../../../core/util/pollPause';
+import { pollPauseMs } from '../../../../core/util/poll';
 import { checkOutput } from '../../../shared/checkOutput';
 import { listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
 import type { DockerConnections } from '../../cluster/connections';

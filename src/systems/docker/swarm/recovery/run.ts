@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { coreErrors, errorTable } from '../../../../core/errors';
+import { errorTable, throwIfCancelled } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
+import { poll } from '../../../../core/util/poll';
 import type { DockerEngine } from '../../engine/engine';
 import type { SurveyedEngine, Situation } from './survey';
 
@@ -112,20 +112,15 @@ export class RecoveryRun {
     condition: string,
     seconds: number,
     probe: () => Promise<T | undefined>,
-    intervalMs = 500,
+    maxPauseMs = 500,
   ): Promise<T> {
-    const end = performance.now() + seconds * 1000;
-    for (;;) {
-      if (this.signal.aborted) throw coreErrors.cancelled({ message: 'Cancelled.' });
-      // Engines respond with errors while their state changes.
-      const result = await probe().catch(() => undefined);
-      if (result !== undefined) return result;
-      if (performance.now() > end) {
-        throw recoveryErrors.notInTime({
-          message: `Waited ${seconds} seconds for this: ${condition}. It did not happen.`,
-        });
-      }
-      await sleep(intervalMs, undefined, { signal: this.signal }).catch(() => undefined);
-    }
+    const { signal } = this;
+    throwIfCancelled(signal);
+    // Engines respond with errors while their state changes.
+    const result = await poll(() => probe().catch(() => undefined), { seconds, signal, maxPauseMs });
+    if (result !== undefined) return result;
+    throw recoveryErrors.notInTime({
+      message: `Waited ${seconds} seconds for this: ${condition}. It did not happen.`,
+    });
   }
 }

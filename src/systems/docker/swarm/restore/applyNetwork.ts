@@ -1,4 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { poll, polling } from '../../../../core/util/poll';
+import { retry } from '../../../../core/util/retry';
 import { swarmErrors } from '../../errors';
 import { removeEngineObject } from '../../helperContainers/helperContainers';
 import { createdSchema } from '../../engine/apiSchemas';
@@ -9,7 +10,7 @@ import { findDefinition } from '../../archive/layout';
 import { ON_NODES } from '../../objects/portable';
 import { networkOnNode } from '../../changes/decideNetwork';
 import { BLOCKER_CODES, type TargetNode } from '../../changes/model';
-import { poll, targetName, type ChangeTask } from '../../changes/changeTask';
+import { targetName, type ChangeTask } from '../../changes/changeTask';
 import { buildCreateRequest, NO_IDS } from '../../objects/createRequest';
 import { targetNodeFor } from '../../changes/targetNode';
 import { subnetsOf } from '../../objects/networks';
@@ -59,7 +60,7 @@ export async function applyNetwork(work: ChangeTask): Promise<string> {
     const isGone = async () =>
       !(await isFound(
         callEngine(manager, (docker) => docker.getNetwork(old).inspect(), request),
-      )) || undefined;
+      ));
     await poll(isGone, { seconds: REMOVAL_SECONDS, signal });
   }
   const freeAddresses = change.code === BLOCKER_CODES.subnetTaken;
@@ -92,19 +93,13 @@ async function createNetwork(
   body: JsonObject,
 ) {
   const { signal } = context;
-  const deadline = Date.now() + REMOVAL_SECONDS * 1000;
-  for (;;) {
-    try {
-      const purpose = `create the network ${name}`;
-      const request = { purpose, signal };
-      return (
-        await callEngine(manager, (docker) => docker.createNetwork(body), request, createdSchema)
-      ).Id;
-    } catch (error) {
-      // The deleted network takes a moment to disappear from the swarm.
-      const isStillDeleting = change.action === 'update' && isStatus(error, 409, 500);
-      if (!isStillDeleting || Date.now() > deadline) throw error;
-      await sleep(500, undefined, { signal });
-    }
-  }
+  const request = { purpose: `create the network ${name}`, signal };
+  // The deleted network takes a moment to disappear from the swarm.
+  const isStillDeleting = (error: unknown) => change.action === 'update' && isStatus(error, 409, 500);
+  const { Id } = await retry(
+    () => callEngine(manager, (docker) => docker.createNetwork(body), request, createdSchema),
+    polling(isStillDeleting, REMOVAL_SECONDS * 1000),
+    signal,
+  );
+  return Id;
 }

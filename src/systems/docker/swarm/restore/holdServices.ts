@@ -3,6 +3,7 @@ import type { RunContext } from '../../../../core/ports';
 import type { PlaceUser } from '../../../../core/model/restoreRecord';
 import { coreErrors } from '../../../../core/errors';
 import { mapConcurrently } from '../../../../core/util/concurrent';
+import { poll } from '../../../../core/util/poll';
 import { textAt } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import { callEngine } from '../../engine/callEngine';
@@ -14,7 +15,6 @@ import { isHelperContainer, removeEngineObject } from '../../helperContainers/he
 import { PARALLEL_REQUESTS } from '../../helperContainers/pathContainers';
 import { isStatus, unlessNotFound } from '../../engine/errors';
 import { listTasks } from '../../inventory/runningTasks';
-import { poll } from '../../changes/changeTask';
 import { restartService, stopService } from '../../cluster/stoppedServices';
 import { swarmErrors } from '../../errors';
 
@@ -128,7 +128,7 @@ interface Limit {
 }
 
 async function waitUntil(isDone: () => Promise<boolean>, subject: string, limit: Limit) {
-  if (await poll(async () => (await isDone()) || undefined, limit)) return;
+  if (await poll(isDone, limit)) return;
   throw swarmErrors.notDrained({
     message: `After ${limit.seconds} seconds, ${subject} had not stopped.`,
   });
