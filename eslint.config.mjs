@@ -29,11 +29,11 @@ const outward = {
   message: 'The core imports nobody: say what is needed as a port.',
 };
 const heavy = {
-  regex: '^(openpgp|dockerode|prom-client)$',
+  regex: '^(openpgp|dockerode|execa|prom-client)$',
   allowTypeImports: true,
   message: 'Heavy: import() it where it is used.',
 };
-const nothing = { regex: String.raw`^(\.\./|node:|vscode$)`, message: 'What all others use rests on no other layer.' };
+const nothing = { regex: String.raw`^(?!\./|damerau-levenshtein$)`, message: 'What all others use rests on nobody.' };
 const callers = {
   regex: '(^|/)(vscode|cli|webview)(/|$)',
   message: 'Nothing below the callers imports them.',
@@ -104,7 +104,7 @@ export default tseslint.config(
   { files: ['src/text/**/*.ts'], rules: restrict([nothing]) },
   // Exceptions: the file that wraps file calls with retries, and the lazily loaded files that re-export heavy packages.
   {
-    files: ['src/host/fs/retryingFs.ts', 'src/systems/docker/engine/dockerode.ts'],
+    files: ['src/host/fs/retryingFs.ts', 'src/host/programs/startProgram.ts', 'src/systems/docker/engine/dockerode.ts'],
     rules: { '@typescript-eslint/no-restricted-imports': 'off' },
   },
   {

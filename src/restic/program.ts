@@ -1,10 +1,11 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { throwIfCancelled } from '../core/errors';
 import { asError } from '../core/util/catchErrors';
 import { homeFolder } from '../core/util/home';
+import { runProgram } from '../host/programs/runProgram';
 import { resticErrors } from './errors';
 import { lineSplitter, reasonOf, versionProblem } from './output';
 
@@ -26,12 +27,9 @@ function resticProgram(): string {
 
 /** @throws `restic.missing` */
 export async function assertResticInstalled(signal: AbortSignal): Promise<void> {
-  const options = { signal, timeout: VERSION_TIMEOUT_MS, windowsHide: true, env: ownEnvironment() };
-  const output = await new Promise<string>((resolve) => {
-    execFile(resticProgram(), ['version'], options, (_error, text) => resolve(text));
-  });
-  throwIfCancelled(signal);
-  const problem = versionProblem(output);
+  const options = { signal, timeoutMs: VERSION_TIMEOUT_MS, env: ownEnvironment() };
+  const { stdout } = await runProgram(resticProgram(), ['version'], options);
+  const problem = versionProblem(stdout);
   if (problem === undefined) return;
   throw resticErrors.missing({
     message: `Incremental backups need restic 0.18 or later, and this machine ${problem}.`,

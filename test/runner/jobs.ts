@@ -86,7 +86,7 @@ const ON_WINDOWS = [
   'backupFolder',
   'cli',
   'core/{agent,config,util/paths}',
-  'host/{environment,fs,locks,state}',
+  'host/{environment,fs,locks,programs,state}',
   'runtime',
   'servers',
   'vscode',

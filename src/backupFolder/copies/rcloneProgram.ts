@@ -112,7 +112,7 @@ export class RcloneProgram {
   }
 }
 
-/** Reports the beginning of each line. Node's own reader keeps a line of any length in memory. */
+/** Reports the beginning of each line. The readers of Node and execa keep a line of any length in memory. */
 function readLines(stream: Readable, onLine: (line: string) => void): void {
   let rest = '';
   stream.setEncoding('utf8').on('data', (text: string) => {

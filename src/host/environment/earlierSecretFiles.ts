@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -11,6 +10,7 @@ import { homeFolder } from '../../core/util/home';
 import { parseJson } from '../../core/util/parseJson';
 import { cronWord, shellWord } from '../../text/escape';
 import { readSmallText, unreadableReasonText } from '../fs/smallFile';
+import { runProgram } from '../programs/runProgram';
 import { parseSystemdVariables, parseVariables, writtenValues } from './assignments';
 import { readCrontab, systemdUnitFile } from './schedulerFiles';
 import { PROGRAM_FOLDER, systemdSecretsFolder } from './userFolders';
@@ -129,11 +129,10 @@ async function askShell(path: string, crontab: string): Promise<[string, string]
   };
   // The path is no argument, because "$1" in a value was empty for cron.
   const command = `. ${shellWord(path)} </dev/null >/dev/null 2>&1; exec /usr/bin/env -0`;
-  const options = { env, cwd: homeFolder(), timeout: SHELL_TIMEOUT_MS };
-  const output = await new Promise<string>((done) => {
-    execFile(env.SHELL, ['-c', command], options, (error, out) => done(error ? '' : out));
-  });
-  return output
+  const options = { env, cwd: homeFolder(), timeoutMs: SHELL_TIMEOUT_MS };
+  const { stdout, failure } = await runProgram(env.SHELL, ['-c', command], options);
+  if (failure !== undefined) return [];
+  return stdout
     .split('\0')
     .map((entry): [string, string] => [entry.replace(/=[^]*/, ''), entry.replace(/[^=]*=/, '')])
     .filter(([name, value]) => !SET_BY_SHELL.includes(name) && env[name] !== value);

@@ -1,6 +1,6 @@
-import { execFile } from 'node:child_process';
 import { userInfo } from 'node:os';
 import { tryParse } from '../../core/util/catchErrors';
+import { runProgram } from '../programs/runProgram';
 
 /** In a container, a user may have no name. */
 export const processUser = (): string =>
@@ -18,10 +18,9 @@ export async function newlyJoinedGroups(): Promise<string[]> {
   return ofLogin.filter((group) => !own.includes(group));
 }
 
-function groupsOf(...user: string[]): Promise<string[]> {
-  if (process.platform === 'win32') return Promise.resolve([]);
-  return new Promise((done) => {
-    // For a group without a name, `id` prints its number, and fails.
-    execFile('id', ['-Gn', ...user], { timeout: 5_000 }, (_, out) => done(out.match(/\S+/g) ?? []));
-  });
+async function groupsOf(...user: string[]): Promise<string[]> {
+  if (process.platform === 'win32') return [];
+  // For a group without a name, `id` prints its number, and fails.
+  const { stdout } = await runProgram('id', ['-Gn', ...user], { timeoutMs: 5_000 });
+  return stdout.match(/\S+/g) ?? [];
 }

@@ -1,6 +1,6 @@
-import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import type { Environment } from '../../core/util/environment';
+import { runProgram } from '../programs/runProgram';
 
 export const SERVICE_NAME = 'cluster-backup-agent';
 
@@ -13,13 +13,10 @@ export const readCrontab = async (env: Environment): Promise<string> =>
   (await tryReadCrontab(env)) ?? '';
 
 /** Returns undefined if it is not known what the crontab contains. */
-export function tryReadCrontab(env: Environment): Promise<string | undefined> {
-  if (process.platform === 'win32') return Promise.resolve('');
-  return new Promise((done) => {
-    const options = { env: { ...env, LC_ALL: 'C' }, timeout: 10_000, maxBuffer: 2 ** 24 };
-    execFile('crontab', ['-l'], options, (error, out, err) => {
-      if (error === null) done(out);
-      else done(/no crontab|no such file/i.test(err) ? '' : undefined);
-    });
-  });
+export async function tryReadCrontab(env: Environment): Promise<string | undefined> {
+  if (process.platform === 'win32') return '';
+  const options = { env: { ...env, LC_ALL: 'C' }, timeoutMs: 10_000 };
+  const { stdout, stderr, failure } = await runProgram('crontab', ['-l'], options);
+  if (failure === undefined) return stdout;
+  return /no crontab|no such file/i.test(stderr) ? '' : undefined;
 }

@@ -1,15 +1,13 @@
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { basename, extname, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
-import { setTimeout as delay } from 'node:timers/promises';
-import { spawn } from 'cross-spawn';
 import { StringDecoder } from 'node:string_decoder';
 import { agentErrors } from '../../core/agent/clusterProblem';
 import { throwIfCancelled } from '../../core/errors';
 import type { Log } from '../../core/ports';
 import { redact } from '../../core/util/redact';
 import { open } from '../../host/fs/retryingFs';
+import { poll } from '../../core/util/poll';
+import { withTimeLimit } from '../../core/util/timeLimit';
 
 export interface HookCommand {
   /** Program and arguments. */
@@ -40,54 +38,46 @@ export async function runHookCommand(
   log: Log,
   signal: AbortSignal,
 ): Promise<void> {
-  throwIfCancelled(signal);
   const [program = '', ...args] = hook.command;
   const name = basename(program);
   if (isWindows) await assertRunnable(resolve(hook.folder, program));
-  const child = spawn(program, args, {
+  const { startProgram } = await import('../../host/programs/startProgram');
+  throwIfCancelled(signal);
+  const notStarted = (code = 'unknown') =>
+    agentErrors.hookNotStarted({ message: `The hook "${name}" could not be started (${code}).` });
+  const { graceMs = GRACE_MS } = hook;
+  const stop = withTimeLimit(signal, hook.timeoutMs);
+  const running = startProgram(program, args, {
     cwd: hook.folder,
     env: hook.env,
-    stdio: ['ignore', 'pipe', 'pipe'],
-    // A separate process group, so that its children can be killed too.
-    detached: !isWindows,
-    windowsHide: true,
+    stdin: 'ignore',
+    buffer: false,
+    cancelSignal: stop,
+    killDescendants: true,
+    forceKillAfterDelay: graceMs,
   });
-  const output = forwardLines([child.stdout, child.stderr], (line) =>
-    log.info(`${name}: ${redact(line, hook.secrets)}`),
-  );
-  const timeoutSignal = AbortSignal.timeout(hook.timeoutMs);
-  const ended = once(child, 'exit') as Promise<[number | null, NodeJS.Signals | null]>;
-  // If the output has ended first, `close` follows `exit` at once, and a later listener would miss it.
-  const closed = new Promise((resolve) => child.once('close', resolve));
-  const stop = killOnAbort(
-    child,
-    AbortSignal.any([signal, timeoutSignal]),
-    hook.graceMs ?? GRACE_MS,
-  );
-  try {
-    const [code, killedBy] = await ended;
-    await Promise.race([closed, delay(DRAIN_MS, undefined, { ref: false })]);
-    throwIfCancelled(signal);
-    if (timeoutSignal.aborted) {
-      const message = `The hook "${name}" was stopped: it took longer than ${hook.timeoutMs / 1000} seconds.`;
-      throw agentErrors.hookTimeout({ message });
-    }
-    if (code === 0) return;
-    const how = killedBy === null ? `with exit code ${code ?? '?'}` : `by ${killedBy}`;
-    throw agentErrors.hookFailed({ message: `The hook "${name}" ended ${how}.` });
-  } catch (error) {
-    const { code, syscall } = error as NodeJS.ErrnoException;
-    if (syscall?.startsWith('spawn') !== true) throw error;
-    throw agentErrors.hookNotStarted({
-      message: `The hook "${name}" could not be started (${code ?? 'unknown'}).`,
-      cause: error,
-    });
-  } finally {
-    await stop();
-    output.end();
-    child.stdout.destroy();
-    child.stderr.destroy();
+  if (running === undefined) throw notStarted('EINVAL');
+  const child = running.nodeChildProcess;
+  const pipes = [child.stdout, child.stderr].filter((pipe) => pipe !== null);
+  const output = forwardLines(pipes, (line) => log.info(`${name}: ${redact(line, hook.secrets)}`));
+  child.once('exit', () => {
+    const closePipes = () => pipes.forEach((pipe) => pipe.destroy());
+    setTimeout(closePipes, stop.aborted ? graceMs + DRAIN_MS : DRAIN_MS).unref();
+  });
+  const result = await running;
+  output.end();
+  // execa has not waited for child processes that write elsewhere.
+  if (result.isCanceled && !(await poll(() => !running.kill(0), { seconds: graceMs / 1000 })))
+    running.kill('SIGKILL');
+  throwIfCancelled(signal);
+  if (running.pid === undefined) throw notStarted(result.code);
+  if (result.isCanceled) {
+    const message = `The hook "${name}" was stopped: it took longer than ${hook.timeoutMs / 1000} seconds.`;
+    throw agentErrors.hookTimeout({ message });
   }
+  if (result.exitCode === 0) return;
+  const how = result.signal ? `by ${result.signal}` : `with exit code ${result.exitCode ?? '?'}`;
+  throw agentErrors.hookFailed({ message: `The hook "${name}" ended ${how}.` });
 }
 
 /** Interpreters for scripts that Windows would open in an editor or run with the wrong program. */
@@ -119,47 +109,6 @@ async function readFirstTwoBytes(path: string): Promise<string> {
     return buffer.toString('latin1', 0, bytesRead);
   } finally {
     await file.close();
-  }
-}
-
-/** Kills the child's process group when the signal is aborted. The returned function waits until that is done. */
-function killOnAbort(
-  child: ChildProcess,
-  signal: AbortSignal,
-  graceMs: number,
-): () => Promise<void> {
-  let stopped: Promise<void> | undefined;
-  const stop = () => {
-    stopped ??= killGroup(child, graceMs);
-  };
-  signal.addEventListener('abort', stop);
-  return async () => {
-    signal.removeEventListener('abort', stop);
-    await stopped;
-  };
-}
-
-async function killGroup(child: ChildProcess, graceMs: number): Promise<void> {
-  if (!signalGroup(child, 'SIGTERM')) return;
-  const until = performance.now() + graceMs;
-  while (performance.now() < until && signalGroup(child, 0)) await delay(20);
-  signalGroup(child, 'SIGKILL');
-}
-
-/** Returns whether a process received the signal. */
-function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals | 0): boolean {
-  if (pid === undefined) return false;
-  if (isWindows && signal !== 0) {
-    spawn('taskkill', ['/pid', String(pid), '/T', '/F'], { stdio: 'ignore', windowsHide: true }).on(
-      'error',
-      () => undefined,
-    );
-    return true;
-  }
-  try {
-    return process.kill(isWindows ? pid : -pid, signal);
-  } catch {
-    return false;
   }
 }
 

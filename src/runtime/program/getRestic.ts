@@ -1,22 +1,19 @@
-import { execFile } from 'node:child_process';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { promisify } from 'node:util';
 import { createInflateRaw } from 'node:zlib';
 import { rename, rm } from '../../host/fs/retryingFs';
 import { isClusterBackupError, messageOf, throwIfCancelled } from '../../core/errors';
 import { downloadedRestic } from '../../restic/program';
-import { textAt } from '../../systems/shared/jsonValues';
 import { shellScript } from '../../text/script';
+import { runProgram } from '../../host/programs/runProgram';
 import { downloadVerified, type InstallContext, resticDownload } from './downloads';
 import { installErrors } from './errors';
 import placeRestic from './placeRestic.sh';
 
 const ZIP_HEADER_BYTES = 30;
-const run = promisify(execFile);
 
 /**
  * Downloads restic for this machine's user. It replaces an earlier download only if it runs.
@@ -30,7 +27,10 @@ export async function getRestic(
   const download = resticDownload(machine, process.env);
   const { title } = download;
   const file = downloadedRestic(machine.platform);
-  const options = { signal: context.signal, windowsHide: true };
+  const run = async (program: string, args: string[]) => {
+    const { stderr, failure } = await runProgram(program, args, { signal: context.signal });
+    if (failure !== undefined) throw new Error(stderr.trim() || `${program} ${failure}.`);
+  };
   let folder: string | undefined;
   try {
     await mkdir(dirname(file), { recursive: true, mode: 0o700 });
@@ -40,19 +40,18 @@ export async function getRestic(
     if (machine.platform === 'win32') {
       const program = join(folder, 'restic.exe');
       await unzipOnlyFile(archive, program);
-      await run(program, ['version'], options);
+      await run(program, ['version']);
       await rename(program, file);
     } else {
-      await run('/bin/sh', ['-c', shellScript([placeRestic], { archive, folder })], options);
+      await run('/bin/sh', ['-c', shellScript([placeRestic], { archive, folder })]);
       await rename(join(folder, 'bin/restic'), file);
     }
     return { title, file };
   } catch (cause) {
     throwIfCancelled(context.signal);
     if (isClusterBackupError(cause)) throw cause;
-    const reason = textAt(cause, 'stderr')?.trim() || messageOf(cause);
     throw installErrors.failed({
-      message: `${title} could not be installed as ${file}: ${reason}`,
+      message: `${title} could not be installed as ${file}: ${messageOf(cause)}`,
       cause,
     });
   } finally {

@@ -1,13 +1,10 @@
-import { execFile } from 'node:child_process';
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { basename, delimiter, isAbsolute, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 import * as z from 'zod';
-import { messageOf } from '../../core/errors';
 import type { Environment } from '../../core/util/environment';
 import { tryReadJsonRecord } from '../../host/fs/jsonRecord';
-import { textAt } from '../../systems/shared/jsonValues';
 import { compareVersions } from '../../core/util/versions';
+import { runProgram } from '../../host/programs/runProgram';
 import { versionsFolderOf } from './launcherText';
 import { launcherOf, readLauncher } from './placeProgram';
 
@@ -75,19 +72,13 @@ export async function tryRelease(
   const isBeside = (node: string) => resolve(node, '../..', BELOW_PREFIX) === script;
   const options = {
     env: { ...process.env, ELECTRON_RUN_AS_NODE: '1' },
-    timeout: START_TIMEOUT_MS,
-    windowsHide: true,
+    timeoutMs: START_TIMEOUT_MS,
   };
   let reason: string | undefined;
   for (const node of new Set([...nodes.filter(isBeside), ...nodes])) {
-    try {
-      const { stdout } = await promisify(execFile)(node, [script, '--version'], options);
-      if (stdout !== '') return { script, node, version: stdout.trim() };
-      reason ??= 'It prints no version.';
-    } catch (error) {
-      const printed = /^\w*Error: (.*)/m.exec(textAt(error, 'stderr') ?? '')?.[1];
-      reason ??= printed ?? messageOf(error).split('\n')[0];
-    }
+    const { stdout, stderr, failure } = await runProgram(node, [script, '--version'], options);
+    if (failure === undefined && stdout !== '') return { script, node, version: stdout.trim() };
+    reason ??= /^\w*Error: (.*)/m.exec(stderr)?.[1] ?? `It ${failure ?? 'prints no version'}.`;
   }
   return { reason: reason ?? 'Node.js was not found.' };
 }

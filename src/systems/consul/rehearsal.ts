@@ -1,10 +1,8 @@
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { hasCode, messageOf, throwIfCancelled } from '../../core/errors';
 import type {
   ConnectedCluster,
@@ -14,6 +12,7 @@ import type {
 } from '../../core/ports';
 import { errnoOf } from '../../host/fs/errors';
 import { isAtLeast } from '../../core/util/versions';
+import { runProgram } from '../../host/programs/runProgram';
 import { HttpClient } from '../shared/http/client';
 import { checkIsolation, isolatedSocket, startIsolated } from '../shared/isolatedProgram';
 import {
@@ -190,9 +189,8 @@ async function whyNotIsolated({ folder, env }: Options): Promise<string | undefi
 
 /** Returns an empty text if the program does not run. Starting the server then shows why. */
 async function readProgramVersion(env: Record<string, string>): Promise<string> {
-  const options = { env, timeout: 60_000, windowsHide: true };
-  const output = await promisify(execFile)('consul', ['version'], options).catch(() => undefined);
-  return /^Consul v(\S+)/m.exec(output?.stdout ?? '')?.[1] ?? '';
+  const { stdout } = await runProgram('consul', ['version'], { env, timeoutMs: 60_000 });
+  return /^Consul v(\S+)/m.exec(stdout)?.[1] ?? '';
 }
 
 /** Configures a single server that contacts none of the hosts in the backup. */

@@ -1,9 +1,7 @@
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { messageOf, throwIfCancelled } from '../../core/errors';
 import { isAtLeast } from '../../core/util/versions';
+import { runProgram } from '../../host/programs/runProgram';
 import { lastOutputLine } from '../shared/rehearsalProgram';
 import { consulErrors } from './errors';
 
@@ -20,16 +18,12 @@ export async function makeRehearsalKeys(
   program: { version: string; env: Record<string, string> },
   signal: AbortSignal,
 ) {
-  const options = { cwd: folder, env: program.env, signal, timeout: 60_000, windowsHide: true };
-  try {
-    for (const args of ['tls ca create', 'tls cert create -server'])
-      await promisify(execFile)('consul', args.split(' '), options);
-  } catch (cause) {
-    throwIfCancelled(signal);
-    const { stderr = '' } = cause as { stderr?: string };
+  const options = { cwd: folder, env: program.env, signal, timeoutMs: 60_000 };
+  for (const args of ['tls ca create', 'tls cert create -server']) {
+    const { stderr, failure } = await runProgram('consul', args.split(' '), options);
+    if (failure === undefined) continue;
     throw consulErrors.noScratch({
-      message: `Other accounts could read the Consul of a rehearsal, because "consul tls" made no certificates for it: ${lastOutputLine(stderr) || messageOf(cause)}`,
-      cause,
+      message: `Other accounts could read the Consul of a rehearsal, because "consul tls" made no certificates for it: ${lastOutputLine(stderr) || `it ${failure}.`}`,
     });
   }
   const caFile = join(folder, 'consul-agent-ca.pem');

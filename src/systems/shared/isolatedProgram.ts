@@ -1,12 +1,10 @@
-import { execFile } from 'node:child_process';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { succeeds } from '../../core/util/catchErrors';
 import { rm } from '../../host/fs/retryingFs';
 import { listText } from '../../text/figures';
 import { shellScript, withoutComments } from '../../text/script';
+import { runProgram } from '../../host/programs/runProgram';
 import type { Environment } from './http/settings';
 import { lastOutputLine, type LocalProgram, startRehearsalProgram } from './rehearsalProgram';
 import enterIsolation from './enterIsolation.sh';
@@ -89,23 +87,20 @@ export async function checkIsolation(
     });
   }
   const run = (program: string, args: string[], HOME?: string) =>
-    promisify(execFile)(program, args, {
-      env: { ...programEnvironment(env), HOME },
-      timeout: 60_000,
-    });
+    runProgram(program, args, { env: { ...programEnvironment(env), HOME }, timeoutMs: 60_000 });
   const missing = [];
   for (const name of [...programs, ...ISOLATION_PROGRAMS]) {
-    if (!(await succeeds(run('/bin/sh', ['-c', 'command -v "$0"', name])))) missing.push(name);
+    const { failure } = await run('/bin/sh', ['-c', 'command -v "$0"', name]);
+    if (failure !== undefined) missing.push(name);
   }
   if (missing.length > 0)
     throw refuse({ message: `A rehearsal needs ${listText(missing)} on the PATH.` });
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-isolation-'));
   try {
-    await run('unshare', unshareArguments(server, { script }), folder);
-  } catch (error) {
-    const { stderr = '' } = error as { stderr?: string };
+    const { stderr, failure } = await run('unshare', unshareArguments(server, { script }), folder);
+    if (failure === undefined) return;
     throw refuse({
-      message: `A rehearsal must have no network and none of this machine's files, but it could not be isolated: ${lastOutputLine(stderr) || 'unshare has failed'}.`,
+      message: `A rehearsal must have no network and none of this machine's files, but it could not be isolated: ${lastOutputLine(stderr) || `unshare ${failure}`}.`,
       next: 'Rehearse as root outside of a container, or allow unprivileged user namespaces on this machine.',
     });
   } finally {

@@ -1,8 +1,8 @@
-import { execFile } from 'node:child_process';
 import { basename } from 'node:path';
 import { installErrors } from '../../../runtime/program/errors';
 import { lastLinesOf } from '../../../servers/login';
 import type { Environment } from '../../../core/util/environment';
+import { runProgram } from '../../../host/programs/runProgram';
 
 /** A part of the operating system that starts `agent run JOB_FILE` again and again. */
 export interface JobScheduler {
@@ -20,24 +20,15 @@ export interface JobScheduler {
 const TIMEOUT_MS = 120_000;
 
 /** Returns the program's output. @throws `install.schedules` */
-export function runTool(
+export async function runTool(
   program: string,
   args: readonly string[],
   env: Environment,
   input = '',
 ): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const options = { env, timeout: TIMEOUT_MS, windowsHide: true, maxBuffer: 2 ** 24 };
-    execFile(program, args, options, (cause, out, err) => {
-      if (cause === null) {
-        resolve(out);
-        return;
-      }
-      const message = `${basename(program)} failed: ${lastLinesOf(err || cause.message)}`;
-      reject(installErrors.schedules({ message, cause }));
-    })
-      // A program that ends early is reported by its exit code.
-      .stdin?.on('error', () => undefined)
-      .end(input);
+  const { stdout, stderr, failure } = await runProgram(program, args, { env, input, timeoutMs: TIMEOUT_MS });
+  if (failure === undefined) return stdout;
+  throw installErrors.schedules({
+    message: `${basename(program)} failed: ${lastLinesOf(stderr) || `it ${failure}.`}`,
   });
 }

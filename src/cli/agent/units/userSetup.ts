@@ -1,11 +1,10 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { readConfigText } from '../../../runtime/setup/configFiles';
 import { userFolders } from '../../../host/environment/userFolders';
 import { configErrors } from '../../../core/config/configErrors';
 import { type ClusterConfig, parseConfig } from '../../../core/config/parse';
+import { runProgram } from '../../../host/programs/runProgram';
 import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 
@@ -63,11 +62,8 @@ export async function requireConfigText(file: string): Promise<string> {
 
 /** Uses `getent`, which finds both local users and those of a directory service. */
 async function findHomeFolder(user: string): Promise<string> {
-  const entry = await promisify(execFile)('getent', ['passwd', '--', user]).then(
-    ({ stdout }) => stdout.trim().split(':'),
-    () => [],
-  );
-  const home = entry[5];
+  const { stdout } = await runProgram('getent', ['passwd', '--', user]);
+  const home = stdout.trim().split(':')[5];
   if (home !== undefined && home !== '') return home;
   throw cliErrors.usage({
     message: `There is no user "${user}" with a home folder on this machine.`,

@@ -1,8 +1,8 @@
-import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { poll } from '../../../core/util/poll';
+import { runProgram } from '../../programs/runProgram';
 import { sshOptions, type SshLogin, type SshService } from './command';
 import { SshConnection } from './connection';
 import { SSH_FAILED, SshError } from './failures';
@@ -13,13 +13,9 @@ const POLL_MS = 20;
 const USABLE_FOLDER = /^\/[\w./+-]{1,60}$/;
 
 /** A master that the user runs comes first: its login may have needed a prompt. */
-export function needsOwnMaster({ args, env }: SshLogin): Promise<boolean> {
-  return new Promise((resolve) => {
-    const options = { env: { ...env }, timeout: CHECK_TIMEOUT_MS };
-    execFile('ssh', ['-O', 'check', ...args], options, (error) =>
-      resolve(error?.code === SSH_FAILED),
-    );
-  });
+export async function needsOwnMaster({ args, env }: SshLogin): Promise<boolean> {
+  const options = { env, timeoutMs: CHECK_TIMEOUT_MS };
+  return (await runProgram('ssh', ['-O', 'check', ...args], options)).exitCode === SSH_FAILED;
 }
 
 /**

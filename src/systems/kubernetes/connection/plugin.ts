@@ -1,16 +1,11 @@
-import { once } from 'node:events';
 import { stripVTControlCharacters } from 'node:util';
-import { spawn } from 'cross-spawn';
 import * as z from 'zod';
 import { previousValuesVariable, secretVariable } from '../../../core/config/secrets';
-import { throwIfCancelled } from '../../../core/errors';
 import { defined } from '../../../core/util/defined';
 import { maskText } from '../../../core/masking/mask';
 import { MASK, redact } from '../../../core/util/redact';
-import { untilCancelled } from '../../../core/util/untilCancelled';
 import { parseJson } from '../../../core/util/parseJson';
-import { timeoutText } from '../../shared/http/httpErrors';
-import { readResponseText } from '../../shared/http/readResponseText';
+import { runProgram } from '../../../host/programs/runProgram';
 import type { Environment, HttpSettings } from '../../shared/http/settings';
 import { kubeconfigErrors } from './errors';
 import { type ClusterSettings, optionalText, type PluginSettings } from './kubeconfigFile';
@@ -80,47 +75,19 @@ async function readOutput(
   failure: Failure,
 ): Promise<string> {
   const { signal, timeoutMs } = context;
-  throwIfCancelled(signal);
   const env = environmentFor(plugin, context);
-  const child = spawn(plugin.command ?? '', plugin.args ?? [], {
-    env,
-    stdio: ['ignore', 'pipe', 'pipe'],
-    windowsHide: true,
-  });
-  let messages = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    if (messages.length < MAX_PLUGIN_BYTES) messages += text;
-  });
-  const withMessages = (reason: string) => {
-    const text = oneLine(maskSecrets(messages, plugin, env)).slice(-MAX_MESSAGE_LENGTH);
-    return failure(text === '' ? reason : `${reason}: ${text}`);
-  };
-  const tooSlow = () => withMessages(`did not finish within ${timeoutText(timeoutMs)}`);
-  const tooLarge = () => failure(`printed more than ${MAX_PLUGIN_BYTES / 1024 ** 2} MiB`);
-  const timer = setTimeout(() => child.emit('error', tooSlow()), timeoutMs);
-  // A browser or an agent that the plugin has started may keep this pipe open.
-  child.once('exit', (code) => code === 0 && child.stderr.destroy());
-  try {
-    const limits = { size: MAX_PLUGIN_BYTES, time: Infinity, tooLarge, tooSlow };
-    const ended = Promise.all([readResponseText(child.stdout, limits), once(child, 'close')]);
-    const [text] = await untilCancelled(ended, signal);
-    if (child.exitCode === 0) return text;
-    throw withMessages(`ended with ${child.signalCode ?? `exit code ${child.exitCode ?? '?'}`}`);
-  } catch (error) {
-    // Node's error is not kept as the cause, because it contains the arguments.
-    const { code = 'unknown', syscall } = error as NodeJS.ErrnoException;
-    if (syscall?.startsWith('spawn') !== true) throw error;
+  const options = { env, signal, timeoutMs, maxOutputMiB: MAX_PLUGIN_BYTES / 1024 ** 2 };
+  const result = await runProgram(plugin.command ?? '', plugin.args ?? [], options);
+  if (result.failure === undefined) return result.stdout;
+  if (!result.hasStarted) {
     const hint = oneLine(plugin.installHint ?? '').slice(0, MAX_MESSAGE_LENGTH);
     throw failure(
-      `could not be started (${code})`,
+      result.failure,
       `Install the program, or write its full path into \`command\` in the kubeconfig.${hint && ` ${hint}.`}`,
     );
-  } finally {
-    clearTimeout(timer);
-    child.on('error', () => undefined).kill('SIGKILL');
-    child.stdout.destroy();
-    child.stderr.destroy();
   }
+  const messages = oneLine(maskSecrets(result.stderr, plugin, env)).slice(-MAX_MESSAGE_LENGTH);
+  throw failure(messages === '' ? result.failure : `${result.failure}: ${messages}`);
 }
 
 /** Leaves out the stored secrets of all clusters, and the variables with this cluster's passphrases. */

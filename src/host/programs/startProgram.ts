@@ -1,0 +1,40 @@
+// execa takes long to load, so import this file with `await import()`.
+import { accessSync, constants } from 'node:fs';
+import { dirname } from 'node:path';
+import { execa, type Options } from 'execa';
+import { tryParse } from '../../core/util/catchErrors';
+
+/**
+ * Starts a program without a shell, and with only the variables in `env`. On Windows it also runs batch files.
+ *
+ * Its result is an error if the program fails. That error contains the arguments and the output, so it must never
+ * become a message or a cause.
+ *
+ * @returns undefined if an argument or a variable can't be passed, such as one with a zero byte
+ */
+export function startProgram(program: string, args: readonly string[], options: Options) {
+  return tryParse(() =>
+    execa(program, args, {
+      ...options,
+      cwd: options.cwd ?? workingFolder(),
+      encoding: 'utf8',
+      extendEnv: false,
+      reject: false,
+      stripFinalNewline: false,
+      // Otherwise NODE_DEBUG could print secrets.
+      verbose: 'none',
+      // Otherwise execa would handle this process's signals.
+      cleanup: false,
+    }),
+  );
+}
+
+/** execa enters the working folder again. That fails if it was deleted, or belongs to another user, as after `sudo -u`. */
+function workingFolder(): string {
+  try {
+    accessSync(process.cwd(), constants.X_OK);
+    return process.cwd();
+  } catch {
+    return dirname(process.execPath);
+  }
+}
