@@ -122,6 +122,6 @@ async function waitForLeader(client: ConsulClient, context: RunContext): Promise
   };
   const end = performance.now() + LEADER_TIMEOUT_MS;
   const isWorthWaiting = (error: unknown) =>
-    hasCode(error, ['consul.noLeader', ...TRANSIENT]) && performance.now() < end;
+    hasCode(error, TRANSIENT) && performance.now() < end;
   return retry(readWithLeader, polling(isWorthWaiting, Infinity), context.signal);
 }
