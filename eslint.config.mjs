@@ -33,7 +33,10 @@ const heavy = {
   allowTypeImports: true,
   message: 'Heavy: import() it where it is used.',
 };
-const nothing = { regex: String.raw`^(?!\./|damerau-levenshtein$)`, message: 'What all others use rests on nobody.' };
+const nothing = {
+  regex: String.raw`^(?!\./|damerau-levenshtein$)`,
+  message: 'What all others use rests on nobody.',
+};
 const callers = {
   regex: '(^|/)(vscode|cli|webview)(/|$)',
   message: 'Nothing below the callers imports them.',
@@ -104,7 +107,11 @@ export default tseslint.config(
   { files: ['src/text/**/*.ts'], rules: restrict([nothing]) },
   // Exceptions: the file that wraps file calls with retries, and the lazily loaded files that re-export heavy packages.
   {
-    files: ['src/host/fs/retryingFs.ts', 'src/host/programs/startProgram.ts', 'src/systems/docker/engine/dockerode.ts'],
+    files: [
+      'src/host/fs/retryingFs.ts',
+      'src/host/programs/startProgram.ts',
+      'src/systems/docker/engine/dockerode.ts',
+    ],
     rules: { '@typescript-eslint/no-restricted-imports': 'off' },
   },
   {

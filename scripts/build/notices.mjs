@@ -5,7 +5,16 @@ import { root } from './options.mjs';
 import { OPENPGP } from './program.mjs';
 
 /** These ask for no more than a notice. */
-const ALLOWED = ['Apache-2.0', 'BlueOak-1.0.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC', 'MIT', 'MIT-0', 'Unlicense'];
+const ALLOWED = [
+  'Apache-2.0',
+  'BlueOak-1.0.0',
+  'BSD-2-Clause',
+  'BSD-3-Clause',
+  'ISC',
+  'MIT',
+  'MIT-0',
+  'Unlicense',
+];
 
 /** Licences that are allowed for one package, because we meet their further terms there. */
 const EXCEPTIONS = {

@@ -79,7 +79,12 @@ function fitsInPlace(head: Buffer, path: string): boolean {
 export function withPaxRecords(mainHeader: Buffer, records: ReadonlyMap<string, Buffer>): Buffer {
   const content = Buffer.concat([...records].map(([key, value]) => paxRecord(key, value)));
   const padding = Buffer.alloc(paddingOf(content.length));
-  const header = headerBlock({ name: 'PaxHeaders.0/entry', typeFlag: 'x', mode: 0o644, size: content.length });
+  const header = headerBlock({
+    name: 'PaxHeaders.0/entry',
+    typeFlag: 'x',
+    mode: 0o644,
+    size: content.length,
+  });
   return Buffer.concat([header, content, padding, mainHeader]);
 }
 

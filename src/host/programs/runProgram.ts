@@ -69,8 +69,11 @@ export async function runProgram(
       failure,
     });
     if (result.isMaxBuffer) return ended(`printed more than ${maxOutputMiB} MiB`);
-    if (stop.aborted) return ended(`did not finish within ${counted((timeoutMs ?? 0) / 1000, 'second')}`);
-    return result.failed ? ended(`ended with ${result.signal ?? `exit code ${exitCode ?? '?'}`}`) : ended();
+    if (stop.aborted)
+      return ended(`did not finish within ${counted((timeoutMs ?? 0) / 1000, 'second')}`);
+    return result.failed
+      ? ended(`ended with ${result.signal ?? `exit code ${exitCode ?? '?'}`}`)
+      : ended();
   });
 }
 

@@ -17,7 +17,6 @@ export function startProgram(program: string, args: readonly string[], options: 
     execa(program, args, {
       ...options,
       cwd: options.cwd ?? workingFolder(),
-      encoding: 'utf8',
       extendEnv: false,
       reject: false,
       stripFinalNewline: false,

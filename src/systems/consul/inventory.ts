@@ -161,8 +161,7 @@ const isEnterpriseVersion = (version = '') => /[+-]ent\b/.test(version);
 
 /** Whether `countClusterObjects` counts all types on this version, for any token that may read them. */
 export function listsAllTypes(version: string | undefined): boolean {
-  const isKnown =
-    isAtLeast(version, '1.12') && !isAtLeast(version, KINDS_KNOWN_BEFORE);
+  const isKnown = isAtLeast(version, '1.12') && !isAtLeast(version, KINDS_KNOWN_BEFORE);
   return isKnown && !isEnterpriseVersion(version);
 }
 

@@ -26,7 +26,11 @@ export async function runTool(
   env: Environment,
   input = '',
 ): Promise<string> {
-  const { stdout, stderr, failure } = await runProgram(program, args, { env, input, timeoutMs: TIMEOUT_MS });
+  const { stdout, stderr, failure } = await runProgram(program, args, {
+    env,
+    input,
+    timeoutMs: TIMEOUT_MS,
+  });
   if (failure === undefined) return stdout;
   throw installErrors.schedules({
     message: `${basename(program)} failed: ${lastLinesOf(stderr) || `it ${failure}.`}`,

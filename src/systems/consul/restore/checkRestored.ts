@@ -121,7 +121,6 @@ async function waitForLeader(client: ConsulClient, context: RunContext): Promise
     });
   };
   const end = performance.now() + LEADER_TIMEOUT_MS;
-  const isWorthWaiting = (error: unknown) =>
-    hasCode(error, TRANSIENT) && performance.now() < end;
+  const isWorthWaiting = (error: unknown) => hasCode(error, TRANSIENT) && performance.now() < end;
   return retry(readWithLeader, polling(isWorthWaiting, Infinity), context.signal);
 }

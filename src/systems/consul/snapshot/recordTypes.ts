@@ -1,6 +1,5 @@
 import { compareMinorVersions } from '../../../core/util/versions';
 
-
 /** A kind of record in a Consul snapshot (hashicorp/consul agent/structs/structs.go, MessageType). */
 interface RecordType {
   id: number;

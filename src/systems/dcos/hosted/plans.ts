@@ -152,7 +152,8 @@ export function requireBackup(api: DcosApi, list: readonly ApiBackup[], id: stri
 
 /** Returns a blocker if another release made the backup. The documentation does not say whether releases are compatible. */
 export function versionLines(backup: string, cluster: string | undefined): PlanLine[] {
-  if (backup === '' || cluster === undefined || compareMinorVersions(backup, cluster) === 0) return [];
+  if (backup === '' || cluster === undefined || compareMinorVersions(backup, cluster) === 0)
+    return [];
   return [
     blocker(
       'dcos.version',

@@ -6,7 +6,6 @@ import type { Definition } from '../archive/layout';
 import type { RestoreSource } from './model';
 import type { LiveTarget } from './target';
 
-
 /** Everything that is needed to apply one change. */
 export interface ChangeTask {
   change: PlannedChange;

@@ -33,7 +33,8 @@ export async function askCredentialHelper(
   const { stdout, failure } = await runProgram(program, ['get'], options);
   if (stdout.trim() === NOT_FOUND) return undefined;
   const output = failure === undefined ? parseJson(stdout, outputSchema) : undefined;
-  if (output === undefined) throw new Error(`The credential helper ${program} ${failure ?? 'has failed'}.`);
+  if (output === undefined)
+    throw new Error(`The credential helper ${program} ${failure ?? 'has failed'}.`);
   const { Username: username, Secret: secret } = output;
   if (secret === '') return undefined;
   return username === TOKEN_USER ? { identitytoken: secret } : { username, password: secret };

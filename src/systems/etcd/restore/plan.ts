@@ -100,7 +100,8 @@ function warningsOf(
         'The snapshot contains an alarm',
         'etcd refuses writes until the last step disarms the alarm. If the alarm was CORRUPT, the data may be damaged: use an earlier backup if you can.',
       ),
-    liveVersion !== '' && compareMinorVersions(version, liveVersion) > 0 &&
+    liveVersion !== '' &&
+      compareMinorVersions(version, liveVersion) > 0 &&
       warning(
         'etcd.olderVersion',
         `The snapshot is from etcd ${version}, but the cluster runs ${liveVersion}`,

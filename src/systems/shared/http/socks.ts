@@ -24,7 +24,11 @@ export async function openSocksTunnel(
   };
   const server = addressOf(new URL(origin));
   const login = { userId: decodeLeniently(url.username), password: decodeLeniently(url.password) };
-  if ([server.host, login.userId, login.password].some((text) => Buffer.byteLength(text) > MAX_TEXT_BYTES))
+  if (
+    [server.host, login.userId, login.password].some(
+      (text) => Buffer.byteLength(text) > MAX_TEXT_BYTES,
+    )
+  )
     throw fail(`accepts no user, password or host name of more than ${MAX_TEXT_BYTES} bytes`);
   try {
     await SocksClient.createConnection({
@@ -38,8 +42,17 @@ export async function openSocksTunnel(
     // The library's error is not kept as the cause, because it contains the password.
     const reason = messageOf(error);
     const isRefusal = /initial handshake|authentication/i.test(reason);
-    throw socket.errored ?? fail(`opened no tunnel: ${reason}`, isRefusal ? httpErrors.proxyRefused : httpErrors.unreachable);
+    throw (
+      socket.errored ??
+      fail(
+        `opened no tunnel: ${reason}`,
+        isRefusal ? httpErrors.proxyRefused : httpErrors.unreachable,
+      )
+    );
   }
 }
 
-const addressOf = (url: URL) => ({ host: withoutBrackets(url.hostname), port: Number(portOf(url)) });
+const addressOf = (url: URL) => ({
+  host: withoutBrackets(url.hostname),
+  port: Number(portOf(url)),
+});

@@ -133,7 +133,6 @@ export class EntrySummary {
     const plugin = PLUGIN.exec(key)?.[1];
     if (plugin !== undefined && this.#plugins.size < MAX_PLUGINS) this.#plugins.add(plugin);
     const version = /^core\/versions\/(\d[\w.+-]{0,40})$/.exec(key)?.[1];
-    if (version !== undefined && isAtLeast(version, this.#version))
-      this.#version = version;
+    if (version !== undefined && isAtLeast(version, this.#version)) this.#version = version;
   }
 }

@@ -3,7 +3,16 @@ import { compareMinorVersions, compareVersions } from '../../../../src/core/util
 
 describe('versions', () => {
   it('are ordered by their numbers, as each product writes them', () => {
-    const ordered = ['', 'v1.9.5', '1.10', '1.10.1+ent', '2.0.0_0123abcd', '17.06.2-ee-6', '18.09', '24'];
+    const ordered = [
+      '',
+      'v1.9.5',
+      '1.10',
+      '1.10.1+ent',
+      '2.0.0_0123abcd',
+      '17.06.2-ee-6',
+      '18.09',
+      '24',
+    ];
     assert.deepEqual(ordered.toReversed().sort(compareVersions), ordered);
   });
 

@@ -117,7 +117,11 @@ export class RecoveryRun {
     const { signal } = this;
     throwIfCancelled(signal);
     // Engines respond with errors while their state changes.
-    const result = await poll(() => probe().catch(() => undefined), { seconds, signal, maxPauseMs });
+    const result = await poll(() => probe().catch(() => undefined), {
+      seconds,
+      signal,
+      maxPauseMs,
+    });
     if (result !== undefined) return result;
     throw recoveryErrors.notInTime({
       message: `Waited ${seconds} seconds for this: ${condition}. It did not happen.`,

@@ -58,9 +58,7 @@ export async function applyNetwork(work: ChangeTask): Promise<string> {
     // The engine lists the old network next to the new one until the node has released it.
     const request = { purpose: 'wait until a network has gone', signal };
     const isGone = async () =>
-      !(await isFound(
-        callEngine(manager, (docker) => docker.getNetwork(old).inspect(), request),
-      ));
+      !(await isFound(callEngine(manager, (docker) => docker.getNetwork(old).inspect(), request)));
     await poll(isGone, { seconds: REMOVAL_SECONDS, signal });
   }
   const freeAddresses = change.code === BLOCKER_CODES.subnetTaken;
@@ -95,7 +93,8 @@ async function createNetwork(
   const { signal } = context;
   const request = { purpose: `create the network ${name}`, signal };
   // The deleted network takes a moment to disappear from the swarm.
-  const isStillDeleting = (error: unknown) => change.action === 'update' && isStatus(error, 409, 500);
+  const isStillDeleting = (error: unknown) =>
+    change.action === 'update' && isStatus(error, 409, 500);
   const { Id } = await retry(
     () => callEngine(manager, (docker) => docker.createNetwork(body), request, createdSchema),
     polling(isStillDeleting, REMOVAL_SECONDS * 1000),

@@ -18,13 +18,17 @@ describe('a connection through a SOCKS proxy', () => {
   async function getThrough(replies: (Buffer | string)[], password = 'top%40secret') {
     received = [];
     proxy = createServer((socket) =>
-      socket.on('error', () => undefined).on('data', (message: Buffer) => {
-        socket.write(replies[received.length] ?? '');
-        received.push(message.toString('latin1'));
-      }),
+      socket
+        .on('error', () => undefined)
+        .on('data', (message: Buffer) => {
+          socket.write(replies[received.length] ?? '');
+          received.push(message.toString('latin1'));
+        }),
     );
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
-    const url = new URL(`socks5://ann:${password}@127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+    const url = new URL(
+      `socks5://ann:${password}@127.0.0.1:${(proxy.address() as AddressInfo).port}`,
+    );
     client = new HttpClient({
       origin: 'http://server.test',
       pathPrefix: '',
@@ -45,13 +49,26 @@ describe('a connection through a SOCKS proxy', () => {
     const response = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok';
     const { text } = await getThrough([WANTS_PASSWORD, loginReply(0), connectReply(0), response]);
     assert.equal(text, 'ok');
-    assert.deepEqual(received.slice(1, 3), ['\x01\x03ann\x0atop@secret', '\x05\x01\0\x03\x0bserver.test\0\x50']);
+    assert.deepEqual(received.slice(1, 3), [
+      '\x01\x03ann\x0atop@secret',
+      '\x05\x01\0\x03\x0bserver.test\0\x50',
+    ]);
   });
 
   for (const [fault, replies, code, reason] of [
     ['another protocol', ['HTTP/1.1 400'], 'http.proxyRefused', /socks version/],
-    ['a wrong password', [WANTS_PASSWORD, loginReply(1)], 'http.proxyRefused', /Authentication failed/],
-    ['a closed port', [WANTS_PASSWORD, loginReply(0), connectReply(5)], 'http.unreachable', /ConnectionRefused/],
+    [
+      'a wrong password',
+      [WANTS_PASSWORD, loginReply(1)],
+      'http.proxyRefused',
+      /Authentication failed/,
+    ],
+    [
+      'a closed port',
+      [WANTS_PASSWORD, loginReply(0), connectReply(5)],
+      'http.unreachable',
+      /ConnectionRefused/,
+    ],
     ['silence', [], 'http.unreachable', /within 1 second/],
   ] as const) {
     it(`reports ${fault}, without the password`, async () => {
@@ -62,7 +79,10 @@ describe('a connection through a SOCKS proxy', () => {
   }
 
   it('refuses a password that is too long for the protocol', async () => {
-    const error = await expectError(getThrough([WANTS_PASSWORD], 'x'.repeat(256)), 'http.proxyRefused');
+    const error = await expectError(
+      getThrough([WANTS_PASSWORD], 'x'.repeat(256)),
+      'http.proxyRefused',
+    );
     assert.match(error.message, /more than 255 bytes/);
   });
 });
