@@ -136,7 +136,7 @@ describe('The texts of a prune', () => {
       '-',
       `${goes.why} (Before v2)`,
     ]);
-    const why = rows[0]?.indexOf('Why') ?? -1;
+    const why = rows[0]?.indexOf('WHY') ?? -1;
     assert.deepEqual(
       rows.slice(1).map((row) => row.slice(why)),
       ['held by 1d', 'held by 1d', goes.why, `${goes.why} (Before v2)`],
