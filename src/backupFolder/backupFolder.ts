@@ -4,18 +4,7 @@ import { coreErrors } from '../core/errors';
 import { manifestSchema } from '../core/model/manifest';
 import type { BackupFile, Manifest } from '../core/model/model';
 import type { Clock, Log, BackupFolder } from '../core/ports';
-import type { Undelivered } from '../core/ports/backupFolder';
 import { VERSION } from '../core/version';
-import {
-  addMovedPlaces,
-  readConfiguration,
-  readContinued,
-  readMovedPlaces,
-  readOtherCluster,
-  readRenames,
-  readTakeover,
-  writeOtherCluster,
-} from './clusterRecords';
 import { backupFolderError, backupFolderErrors } from '../host/fs/errors';
 import { FOLDER_MODE, assertFolderWritable, renameSynced, type StepHook } from '../host/fs/files';
 import { livingHolder, lockCluster } from './clusterLock';
@@ -29,24 +18,18 @@ import { sharedReader as reader } from './manifestReader';
 import { BackupFolderIdentity, type KnownBackupFolders } from './backupFolderIdentity';
 import { STALE_MS } from '../host/locks/heartbeat';
 import { withManifestLock, ownerFileState } from '../host/locks/ownerFile';
-import { writeLastScheduled, readLastScheduled } from './lastSchedule';
-import { readRunTimes, writeRunTimes } from './runTimes';
-import { readPlatformRecord, writePlatformRecord } from './platformRecord';
 import { backupPath, assertValidClusterName, DELETING_SUFFIX, MANIFEST_SUFFIX } from './names';
-import { readIndexFile, removeIndexFile, removeUnusedIndex, writeIndexFile } from './indexFile';
-import { restoreRecords } from './restoreRecords';
+import { removeUnusedIndex } from './indexFile';
+import { folderRecords } from './folderRecords';
 import { KnownIds } from './knownIds';
 import { readBackupFile } from './reader';
 import { cleanUpBackupFolder } from './crashCleanup';
 import { deleteFile, removeBackup } from './remove';
 import { listClusterFolders, findAtLastLocation, scanBackupFolder, type FoundBackup } from './scan';
 import { importUnmanagedFile, findUnmanagedFiles, findWaitingFiles } from './unmanagedFiles';
-import { readUndelivered, writeUndelivered } from './undelivered';
 import { FolderWatch } from './watch';
 import { FolderWriter, withReplacement } from './writer';
 import { withFileTimeout } from '../host/fs/smallFile';
-import { thisMachine } from '../host/environment/thisMachine';
-import { markPlainCopies } from './copies/plainCopiesMark';
 import { hideFromGit } from './gitIgnore';
 
 /** Backup folders are opened often and briefly, so the logged warnings are shared. */
@@ -92,8 +75,7 @@ export interface LocalBackupFolder extends BackupFolder {
    * @param chunks throws unless the bytes have the manifest's checksum; nothing is changed then
    */
   replaceDamaged(id: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  undelivered(cluster: string): Promise<Undelivered[]>;
-  writeUndelivered(cluster: string, senders: readonly Undelivered[]): Promise<void>;
+  /** Calls the listener (debounced) when any process changes the folder. */
   watch(listener: (isUnlisted: boolean) => void): FolderWatch;
 }
 
@@ -225,40 +207,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       await identity.assertMounted();
       return withFileTimeout(root, () => listClusterFolders(root), LISTING_TIMEOUT_MS);
     },
-    vanished: (cluster, listed) => knownIds.vanished(cluster, listed),
-    expect: (cluster, ids) => knownIds.expect(cluster, ids),
-    acknowledge: (cluster, ids) => knownIds.acknowledge(cluster, ids),
-    acknowledged: (cluster) => knownIds.acknowledged(cluster),
-    undelivered: async (cluster) => readUndelivered(clusterFolder(cluster)),
-    writeUndelivered: async (cluster, senders) => {
-      await identity.assertMounted(cluster);
-      await writeUndelivered(clusterFolder(cluster), senders);
-    },
-    readConfiguration: async (cluster) => readConfiguration(clusterFolder(cluster)),
-    takeover: async (cluster) => readTakeover(clusterFolder(cluster)),
-    lineage: async (cluster) => {
-      const id = await identity.read().catch(() => undefined);
-      const knownHere = (await options.known?.ids(root)) ?? [];
-      const takeover = await readTakeover(clusterFolder(cluster)).catch(() => undefined);
-      return {
-        isNew: takeover === undefined && options.isNewCluster?.(cluster) === true,
-        machine: thisMachine(),
-        folderIds: id === undefined ? [...knownHere] : [id, ...knownHere],
-        continues: await readContinued(clusterFolder(cluster)),
-      };
-    },
-    movedPlaces: async (cluster) => readMovedPlaces(clusterFolder(cluster)),
-    addMovedPlaces: async (cluster, moves) => {
-      await identity.assertMounted(cluster);
-      await addMovedPlaces(clusterFolder(cluster), moves);
-    },
-    otherCluster: async (cluster) => readOtherCluster(clusterFolder(cluster)),
-    writeOtherCluster: async (cluster, record) => {
-      await identity.assertMounted(cluster);
-      await writeOtherCluster(clusterFolder(cluster), record);
-    },
-    markPlainCopies: (cluster, to, hasAny) => markPlainCopies(root, cluster, to, hasAny),
-    renames: () => readRenames(root),
+    records: folderRecords({ ...options, root, identity, knownIds, staleMs, clusterFolder }),
     get: async (id) => (await find(id))?.backup,
     begin: (id) => identity.begin(id),
     create: async (name) => {
@@ -304,22 +253,6 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     assertWritable: async () => {
       await identity.assertMounted();
       await assertFolderWritable(root);
-    },
-    readLastScheduled: async (cluster) => readLastScheduled(clusterFolder(cluster)),
-    writeLastScheduled: async (cluster, last) => writeLastScheduled(clusterFolder(cluster), last),
-    runTimes: {
-      read: async (cluster) => readRunTimes(clusterFolder(cluster)),
-      write: async (cluster, times) => writeRunTimes(clusterFolder(cluster), times),
-    },
-    platformRecord: {
-      read: async (cluster) => readPlatformRecord(clusterFolder(cluster)),
-      write: async (cluster, backups) => writePlatformRecord(clusterFolder(cluster), backups),
-    },
-    restores: restoreRecords(clusterFolder, staleMs),
-    index: {
-      read: async (cluster) => readIndexFile(clusterFolder(cluster)),
-      write: async (cluster, bytes) => writeIndexFile(clusterFolder(cluster), bytes),
-      remove: async (cluster) => removeIndexFile(clusterFolder(cluster)),
     },
     findUnmanagedFiles: () => findUnmanagedFiles(root, { endings, settleMs, staleMs }, reader),
     waitingFiles: async (cluster) => {

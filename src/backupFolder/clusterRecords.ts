@@ -7,7 +7,7 @@ import type {
   ClusterTakeover,
   MovedPlace,
   OtherClusterRecord,
-} from '../core/ports/backupFolder';
+} from '../core/ports/folderRecords';
 import { machineIdentitySchema } from '../core/model/machineIdentity';
 import { fullNameOf, isRenamedMachine } from '../core/model/machineNames';
 import { thisMachine } from '../host/environment/thisMachine';

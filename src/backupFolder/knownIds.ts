@@ -72,7 +72,7 @@ export class KnownIds {
     return newestFirst(await this.read(cluster, ACKNOWLEDGED));
   }
 
-  /** See `BackupFolder.vanished`. */
+  /** See `FolderRecords.knownIds`. */
   async vanished(cluster: string, listed: readonly BackupFile[]): Promise<VanishedBackup[]> {
     const absent = withoutIdsOf(listed, await this.read(cluster));
     if (absent.length === 0) return [];

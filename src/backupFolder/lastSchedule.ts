@@ -1,7 +1,7 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { LastScheduled } from '../core/ports/backupFolder';
+import type { LastScheduled } from '../core/ports/folderRecords';
 import { parseJson } from '../core/util/parseJson';
 import { jsonRecordText } from '../host/fs/jsonRecord';
 import { readTextNoFollow } from '../host/fs/files';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { RecordedBackup } from '../core/ports/backupFolder';
+import type { RecordedBackup } from '../core/ports/folderRecords';
 import { backupFolderErrors, unlessMissing } from '../host/fs/errors';
 import { readSmallText } from '../host/fs/smallFile';
 import { jsonRecordText } from '../host/fs/jsonRecord';

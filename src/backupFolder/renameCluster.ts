@@ -1,7 +1,7 @@
 import { rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BackupFolder, BackupFolderLock } from '../core/ports';
-import type { ClusterRename } from '../core/ports/backupFolder';
+import type { ClusterRename } from '../core/ports/folderRecords';
 import { samePath } from '../core/util/paths';
 import { addRename, readRenames } from './clusterRecords';
 import { backupFolderError } from '../host/fs/errors';

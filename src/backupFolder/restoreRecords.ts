@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { recordedRestoreSchema, type ListedRestore } from '../core/model/recordedRestore';
-import type { BackupFolder } from '../core/ports';
+import type { FolderRecords } from '../core/ports';
 import { parseJson } from '../core/util/parseJson';
 import { backupFolderErrors, unlessMissing } from '../host/fs/errors';
 import { jsonRecordText } from '../host/fs/jsonRecord';
@@ -27,9 +27,9 @@ const SAVING = 'Saving the record of the restore';
 export function restoreRecords(
   folderOf: (cluster: string) => string,
   staleMs: number,
-): NonNullable<BackupFolder['restores']> {
+): FolderRecords['restores'] {
   return {
-    async list(cluster) {
+    async read(cluster) {
       const folder = folderOf(cluster);
       const stored = await readList(folder);
       const mayRun = stored.some(({ lock }) => lock !== undefined);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { RunTimes } from '../core/ports/backupFolder';
+import type { RunTimes } from '../core/ports/folderRecords';
 import { parseJson } from '../core/util/parseJson';
 import { jsonRecordText } from '../host/fs/jsonRecord';
 import { readRecordText } from './lastSchedule';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import type { Undelivered } from '../core/ports/backupFolder';
+import type { Undelivered } from '../core/ports/folderRecords';
 import { backupFolderError } from '../host/fs/errors';
 import { rm } from '../host/fs/retryingFs';
 import { tryReadJsonRecord, jsonRecordText } from '../host/fs/jsonRecord';

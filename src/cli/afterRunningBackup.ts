@@ -26,6 +26,6 @@ export async function afterRunningBackup(
     );
   };
   const waiting = { ...context, onWait };
-  await waitForBackup(await services.openFolderOrCopies(backupFolder, context.log), name, waiting);
+  await waitForBackup(await services.openFolder(backupFolder, context.log), name, waiting);
   return waiting;
 }

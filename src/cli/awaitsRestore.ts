@@ -6,6 +6,6 @@ export async function awaitsRestore(
   cli: Cli,
   { name, backupFolder }: Pick<ClusterConfig, 'name' | 'backupFolder'>,
 ): Promise<boolean> {
-  const folder = await cli.services.openFolderOrCopies(backupFolder, cli.context.log);
-  return (await folder.takeover?.(name).catch(() => undefined))?.awaitsRestore === true;
+  const folder = await cli.services.openFolder(backupFolder, cli.context.log);
+  return (await folder.records.takeover.read(name).catch(() => undefined))?.awaitsRestore === true;
 }

@@ -126,7 +126,7 @@ async function describeKeptBackup(
   const text = `The backup ${id} of "${config.name}" is kept ${isHosted ? 'on the platform' : 'in the backup folder'}`;
   const targets = copyTargetsOf(backup).map(({ to }) => to);
   if (targets.length === 0) return { text: `${text}.`, isCopied: true };
-  const backupFolder = await cli.services.openFolderOrCopies(config.backupFolder, cli.context.log);
+  const backupFolder = await cli.services.openFolder(config.backupFolder, cli.context.log);
   const backups = await backupFolder.list(config.name).catch(() => []);
   const copies = backups.find(({ manifest }) => manifest.id === id)?.manifest.copies ?? [];
   const isDone = (to: string) => copies.some(({ at }) => at === to);

@@ -89,7 +89,7 @@ export function copyBusyText(cluster: string, to: string): string {
 /** Asks for the passphrase only if a backup may have to be encrypted. */
 async function encryptionOf(cli: Cli, { config, targets }: CopyJob): Promise<CopyEncryption> {
   const needsEncrypting = async () => {
-    const folder = await cli.services.openFolderOrCopies(config.backupFolder, cli.context.log);
+    const folder = await cli.services.openFolder(config.backupFolder, cli.context.log);
     const files = await folder.list(config.name);
     return writableLocations(targets).some(({ to }) =>
       files.some(({ manifest }) => isPlain({ manifest: manifestAt(to, manifest) })),

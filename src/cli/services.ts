@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { open } from '../host/fs/retryingFs';
 import type { Operations } from '../runtime/operations';
 import type { ActivityStore } from '../core/operations/activity';
-import type { Clock, Log, SystemDefinition, BackupFolder } from '../core/ports';
+import type { Clock, Log, SystemDefinition, BackupFolder, BackupReader } from '../core/ports';
 import type { UserFolders } from '../host/environment/userFolders';
 import type { ParsedConfig } from '../core/config/parse';
 import { loadSystem, loadSystems } from '../systems/catalog';
@@ -34,8 +34,9 @@ export interface Services {
   operations(runner: Runner, file: string): Promise<Operations>;
   /** Loads much faster than all operations. */
   statusOperation(): Promise<Operations['status']>;
+  openFolder(folder: string, log: Log): Promise<BackupFolder>;
   /** @param location a folder, or the address of copies */
-  openFolderOrCopies(location: string, log: Log): Promise<BackupFolder>;
+  openFolderOrCopies(location: string, log: Log): Promise<BackupReader>;
   /** Whether the address is a bucket's, and neither the environment, a profile nor a role has keys for it. */
   lacksBucketKeys(address: string): Promise<boolean>;
   activities(): Promise<ActivityStore>;
@@ -83,6 +84,8 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler, user?:
       const { createStatusOperation } = await import('../runtime/calls/statusOperation');
       return createStatusOperation({ state: (await folders()).state, env: terminal.env });
     },
+    openFolder: async (folder, log) =>
+      (await import('../runtime/storage/openFolderOrCopies')).openFolder(folder, log),
     openFolderOrCopies: async (folder, log) =>
       (await import('../runtime/storage/openFolderOrCopies')).openFolderOrCopies(folder, log),
     lacksBucketKeys: async (address) =>

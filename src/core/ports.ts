@@ -13,6 +13,7 @@ export * from './ports/format';
 export * from './ports/inspect';
 export * from './ports/encryption';
 export * from './ports/backupFolder';
+export * from './ports/folderRecords';
 export * from './ports/copies';
 export * from './ports/undo';
 export * from './ports/repositories';

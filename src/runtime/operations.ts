@@ -25,7 +25,7 @@ import { type CopyHandOver, copyIfCallerIsGone } from './calls/copyHandOver';
 import { createReadinessOperations } from './calls/readinessOperations';
 import { SourceComparison } from './calls/sourceComparison';
 import { createWatchOperations } from './calls/watchOperations';
-import { openFolderOrCopies } from './storage/openFolderOrCopies';
+import { openFolder } from './storage/openFolderOrCopies';
 import { createClusterOperations } from './calls/clusterOperations';
 import { createContentsOperations } from './calls/contentsOperations';
 import { createDatabaseOperations } from './calls/databaseOperations';
@@ -235,7 +235,7 @@ export function createOperations(options: OperationsOptions) {
      */
     async remove(params: RemoveParams, context: RunContext) {
       const { plans, cluster, backupFolder: location, discard, decryption = {} } = params;
-      const backupFolder = await openFolderOrCopies(location, context.log);
+      const backupFolder = openFolder(location, context.log);
       const names = plans.flatMap(({ backup }) =>
         isInBackupFolder(backup) ? backup.manifest.cluster : [],
       );

@@ -61,7 +61,7 @@ export class ClusterTest {
     const { cli, cluster } = this;
     const { backupFolder, name } = cluster;
     const canWrite = await this.attempt({ what: 'vault' }, async () => {
-      const folder = await cli.services.openFolderOrCopies(backupFolder, cli.context.log);
+      const folder = await cli.services.openFolder(backupFolder, cli.context.log);
       await folder.assertWritable();
       await testWritingInFolder(join(backupFolder, name));
     });

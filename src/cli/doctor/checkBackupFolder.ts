@@ -25,7 +25,7 @@ export async function checkBackupFolder(
     checks.push({ of: folder, what: 'vault', state: 'warning', ...one });
   }
   try {
-    const backupFolder = await cli.services.openFolderOrCopies(folder, cli.context.log);
+    const backupFolder = await cli.services.openFolder(folder, cli.context.log);
     const backups = await backupFolder.list();
     checks.push(await checkFreeSpace(folder, backups));
     await backupFolder.assertWritable();

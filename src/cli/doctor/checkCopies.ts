@@ -8,7 +8,7 @@ import { ageText, counted } from '../../text/figures';
 import type { Check } from './check';
 import type { Cli } from '../cli';
 import type { JudgedBackups } from '../lookup/clusterVerdict';
-import type { BackupFolder } from '../../core/ports';
+import type { BackupReader } from '../../core/ports';
 import { actionCommand } from '../terminal/programCall';
 import { sameDiskNote } from '../../core/verdict/notes';
 import { isOnSameDisk } from '../../runtime/storage/sameDisk';
@@ -116,11 +116,11 @@ export async function checkCopies(
 }
 
 /** Reads the copies at a location without the backup folder. */
-export async function withCopiesAsBackupFolder<T>(
+export async function withLocationReader<T>(
   cli: Cli,
   to: string,
-  read: (copies: BackupFolder) => Promise<T>,
+  read: (copies: BackupReader) => Promise<T>,
 ): Promise<T> {
   const storage = await import('../../runtime/storage/copyLocation');
-  return storage.withCopiesAsBackupFolder(to, cli.context.log, read);
+  return storage.withLocationReader(to, cli.context.log, read);
 }

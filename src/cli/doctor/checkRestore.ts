@@ -4,10 +4,10 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { locationText } from '../../core/copies/copyAddress';
 import { type ErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model/model';
-import type { BackupFolder } from '../../core/ports';
+import type { BackupReader } from '../../core/ports';
 import { ageText } from '../../text/figures';
 import type { Check, CheckFinding } from './check';
-import { withCopiesAsBackupFolder } from './checkCopies';
+import { withLocationReader } from './checkCopies';
 import type { Cli } from '../cli';
 import { resolveDecryptionSecrets } from '../secrets';
 import type { PasswordKeys } from '../../restic/passwords';
@@ -68,7 +68,7 @@ export async function findDamage(
 ): Promise<Check[]> {
   const { findStoredDamage } = await import('../../core/operations/verifySource');
   const { recordDamage } = await import('../../core/operations/verify/recordDamage');
-  const backupFolder = await services.openFolderOrCopies(cluster.backupFolder, context.log);
+  const backupFolder = await services.openFolder(cluster.backupFolder, context.log);
   const next = `Check the disk of the backup folder, then run "${actionCommand('backUp', cluster.name)}".`;
   const checks: Check[] = [];
   // `checkBackupFolder` reports this error.
@@ -101,7 +101,7 @@ async function assertDecryptable(
   const decryptor = await (
     await import('../../runtime/cluster/createClusterDependencies')
   ).loadEncryptor();
-  const decrypt = async (storage: BackupFolder) => {
+  const decrypt = async (storage: BackupReader) => {
     const stream = (await storage.read(file)).on('error', () => undefined);
     try {
       (await decryptor.decrypt(stream, secrets)).on('error', () => undefined).destroy();
@@ -110,8 +110,8 @@ async function assertDecryptable(
     }
     await assertRepositoriesOpen(cli, file, { encryptor: decryptor, decryption: secrets });
   };
-  if (file.location !== undefined) return withCopiesAsBackupFolder(cli, file.location, decrypt);
-  return decrypt(await cli.services.openFolderOrCopies(cluster.backupFolder, cli.context.log));
+  if (file.location !== undefined) return withLocationReader(cli, file.location, decrypt);
+  return decrypt(await cli.services.openFolder(cluster.backupFolder, cli.context.log));
 }
 
 /** Reads one snapshot's record from each repository, which needs neither its index nor its data. */

@@ -33,7 +33,7 @@ export async function listBackupFolders(
 ): Promise<ClusterBackups[]> {
   const all: ListedCluster[] = [];
   for (const { folder, clusters } of configuredBackupFolders(await cli.configuration())) {
-    const opened = await cli.services.openFolderOrCopies(folder, cli.context.log);
+    const opened = await cli.services.openFolder(folder, cli.context.log);
     // The lists of the configured clusters say why a folder can't be read.
     const names = await opened.clusters().catch(unlessCancelled((): string[] => []));
     const others = names.filter((one) => clusterOfFolder(clusters, one) === undefined);

@@ -28,7 +28,7 @@ export async function listBackupsOf(
   if (!skipImport) await importWaitingFiles(cli, cluster.backupFolder);
   const { backupsOfCluster } = await import('../../runtime/cluster/clusterBackups');
   return backupsOfCluster(cluster, locations, cli.context, {
-    backupFolder: await cli.services.openFolderOrCopies(cluster.backupFolder, cli.context.log),
+    backupFolder: await cli.services.openFolder(cluster.backupFolder, cli.context.log),
     listPlatform,
     async listLocation(at, { isNeeded, ...known }) {
       const { unreachable } = memoryOf(cli);
@@ -72,7 +72,7 @@ async function cleanUpAndImport(cli: Cli, folder: string): Promise<void> {
     .filter(({ backupFolder }) => backupFolder === folder)
     .map(({ name, system }) => ({ name, system }));
   try {
-    const backupFolder = await cli.services.openFolderOrCopies(folder, cli.context.log);
+    const backupFolder = await cli.services.openFolder(folder, cli.context.log);
     await backupFolder.cleanUp();
     // Loading the operations takes longer than listing a small backup folder.
     if ((await backupFolder.findUnmanagedFiles()).length === 0) return;

@@ -14,11 +14,11 @@ export function recoveredClusters(cli: Cli): Promise<CommandResult['recovered']>
 async function readRecovered(cli: Cli) {
   const recovered: CommandResult['recovered'] = [];
   for (const { name, backupFolder } of (await cli.configuration()).clusters) {
-    const folder = await cli.services.openFolderOrCopies(backupFolder, cli.context.log);
-    const takeover = await folder.takeover?.(name);
+    const folder = await cli.services.openFolder(backupFolder, cli.context.log);
+    const takeover = await folder.records.takeover.read(name);
     if (takeover === undefined || takeover.awaitsRestore || takeover.isTest) continue;
-    const lineage = await folder.lineage?.(name);
-    recovered.push({ name, writers: [...(lineage?.continues ?? [])] });
+    const { continues } = await folder.records.lineage.read(name);
+    recovered.push({ name, writers: [...continues] });
   }
   return recovered;
 }

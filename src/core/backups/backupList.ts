@@ -1,7 +1,7 @@
 import { type ErrorInfo, fromErrorInfo, throwIfCancelled, toErrorInfo } from '../errors';
 import type { BackupFile, HostedListing } from '../model/model';
 import type { BackupFolder, BackupFolderProblem, RunContext, VanishedBackup } from '../ports';
-import type { ClusterRename, Undelivered } from '../ports/backupFolder';
+import type { ClusterRename, Undelivered } from '../ports/folderRecords';
 import type { Observations } from './observations';
 import { asCopyAt, type Backup, factsOfBackup, isStored, newerFirst } from './backup';
 import { backupsWithPauses } from './backupsWithPauses';
@@ -186,14 +186,14 @@ async function readFolder(backupFolder: BackupFolder, cluster: string) {
   const waiting = await backupFolder.waitingFiles(cluster);
   const files = await backupFolder.list(cluster);
   const problems = [...backupFolder.problems(cluster)];
-  const vanished = await backupFolder.vanished(cluster, files);
+  const vanished = await backupFolder.records.knownIds.vanished(cluster, files);
   return {
     files,
     problems,
     waiting,
     vanished,
-    acknowledged: await backupFolder.acknowledged(cluster),
-    undelivered: await backupFolder.undelivered?.(cluster),
+    acknowledged: await backupFolder.records.knownIds.acknowledged(cluster),
+    undelivered: await backupFolder.records.undelivered.read(cluster),
   };
 }
 

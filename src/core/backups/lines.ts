@@ -1,7 +1,7 @@
 import type { MachineIdentity } from '../model/machineIdentity';
 import { fullNameOf, nameAmong } from '../model/machineNames';
 import type { BackupFile, Manifest } from '../model/model';
-import type { Lineage } from '../ports/backupFolder';
+import type { Lineage } from '../ports/folderRecords';
 import { groupBy } from '../util/groups';
 
 /**

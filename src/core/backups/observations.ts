@@ -1,4 +1,4 @@
-import type { LastScheduled, OtherClusterCopy, RunTimes } from '../ports/backupFolder';
+import type { LastScheduled, OtherClusterCopy, RunTimes } from '../ports/folderRecords';
 import type { ScheduleRecord } from '../model/scheduleRecord';
 
 /** What was seen of a cluster besides its backups. What is absent is not known, and never counts against a verdict. */

@@ -2,7 +2,7 @@ import { advise, commandPart } from '../advice';
 import { locationText } from '../copies/copyAddress';
 import type { BackupFile } from '../model/model';
 import type { BackupFolder, BackupSource } from '../ports';
-import type { OtherClusterCopy } from '../ports/backupFolder';
+import type { OtherClusterCopy } from '../ports/folderRecords';
 import { type Backup, backupsOf, isStored } from './backup';
 import { hasSameIdentity } from './clusterIdentity';
 import { isSafetyBackup } from './policyBackup';
@@ -52,10 +52,10 @@ export async function recordOtherCluster(
   cluster: string,
   unconfirmed: OtherClusterCopy | undefined,
 ): Promise<void> {
-  const record = await backupFolder.otherCluster?.(cluster);
-  if (JSON.stringify(record?.unconfirmed) === JSON.stringify(unconfirmed)) return;
-  await backupFolder
-    .writeOtherCluster?.(cluster, { ...record, unconfirmed })
+  const record = await backupFolder.records.otherCluster.read(cluster);
+  if (JSON.stringify(record.unconfirmed) === JSON.stringify(unconfirmed)) return;
+  await backupFolder.records.otherCluster
+    .write(cluster, { ...record, unconfirmed })
     .catch(() => undefined);
 }
 

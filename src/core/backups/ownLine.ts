@@ -34,14 +34,14 @@ export const isWholeBackup = (file: BackupFile): boolean => isProtection(toPolic
 
 /** Decides which of the copies with a cluster's name are of that cluster. */
 export async function sortCopies(
-  backupFolder: Pick<BackupFolder, 'lineage'>,
+  backupFolder: Pick<BackupFolder, 'records'>,
   cluster: string,
   inFolder: readonly BackupFile[],
   copies: BackupFile[],
 ): Promise<SortedCopies> {
   const lines = linesOf(copies);
-  const lineage = lines.length > 0 ? await backupFolder.lineage?.(cluster) : undefined;
-  if (lineage === undefined) return { own: copies, offered: copies, others: [] };
+  if (lines.length === 0) return { own: copies, offered: copies, others: [] };
+  const lineage = await backupFolder.records.lineage.read(cluster);
   const { machine, folderIds, continues, isNew = false } = lineage;
   const isRecovered = continues.length > 0;
   const links = linksOf(lineage);

@@ -1,5 +1,5 @@
 import type { BackupFile, HostedBackup, HostedListing } from '../model/model';
-import type { RecordedBackup } from '../ports/backupFolder';
+import type { RecordedBackup } from '../ports/folderRecords';
 import { defined } from '../util/defined';
 import { hostedPolicyBackup, originOf } from './hostedPolicy';
 import { isUsableFile, type PlatformBackup, type StoredBackup } from './backup';

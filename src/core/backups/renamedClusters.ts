@@ -1,6 +1,6 @@
 import { clusterInFileName } from '../copies/copyNames';
 import type { Manifest } from '../model/model';
-import type { BackupFolder, ClusterRename } from '../ports/backupFolder';
+import type { BackupFolder, ClusterRename } from '../ports';
 import { linksOf } from './lines';
 
 /** At the top of a backup folder, and of a location. */
@@ -57,9 +57,9 @@ export function renamesTo(renames: readonly ClusterRename[], cluster: string): C
 
 /** Returns the renames that a backup folder has recorded, after those on the lost machine of a recovered cluster. */
 export async function knownRenames(
-  backupFolder: Pick<BackupFolder, 'renames' | 'takeover'>,
+  backupFolder: Pick<BackupFolder, 'records'>,
   cluster: string,
 ): Promise<ClusterRename[]> {
-  const takeover = await backupFolder.takeover?.(cluster);
-  return [...(takeover?.renames ?? []), ...((await backupFolder.renames?.()) ?? [])];
+  const takeover = await backupFolder.records.takeover.read(cluster);
+  return [...(takeover?.renames ?? []), ...(await backupFolder.records.renames.read())];
 }

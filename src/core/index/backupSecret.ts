@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { readSecret } from '../config/secrets';
 import type { BackupFile } from '../model/model';
-import type { DecryptionSecrets, Encryptor, BackupFolder } from '../ports';
+import type { DecryptionSecrets, Encryptor, BackupReader } from '../ports';
 import { readStart } from '../util/chunks';
 
 /** Enough for the packets before the encrypted data, with any number of recipients, and the start of the data. */
@@ -27,7 +27,7 @@ export interface BackupSecret {
  */
 export async function readBackupSecret(
   backup: BackupFile,
-  { backupFolder, encryptor }: { backupFolder: BackupFolder; encryptor: Encryptor },
+  { backupFolder, encryptor }: { backupFolder: BackupReader; encryptor: Encryptor },
   { previousPassphrases = [], ...secrets }: DecryptionSecrets,
 ): Promise<BackupSecret> {
   const head = await readStart(await backupFolder.read(backup), HEAD_BYTES);

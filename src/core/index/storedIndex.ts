@@ -36,9 +36,12 @@ export class StoredIndex {
   readonly #onlyInMemory = new Set<string>();
   #isChanged = false;
 
-  /** @param backups those that have a file or a copy, in the order of the table */
+  /**
+   * @param deps undefined if the index is only in memory
+   * @param backups those that have a file or a copy, in the order of the table
+   */
   private constructor(
-    private readonly deps: IndexDependencies,
+    private readonly deps: IndexDependencies | undefined,
     readonly backups: readonly StoredBackup[],
     private readonly log: Log,
   ) {}
@@ -47,19 +50,15 @@ export class StoredIndex {
   static async open(deps: IndexDependencies, log: Log): Promise<StoredIndex> {
     const all = await deps.backupFolder.list(deps.name);
     const index = new StoredIndex(deps, backupsOf(all).filter(isReadable).reverse(), log);
-    await index.#load().catch((error: unknown) => {
+    await index.#load(deps).catch((error: unknown) => {
       log.debug(`The index of "${deps.name}" was not read: ${toErrorInfo(error).message}`);
     });
     return index;
   }
 
   /** Returns an empty index that is never saved. @param backups newest first; some may exist only as copies */
-  static inMemory(
-    deps: IndexDependencies,
-    backups: readonly StoredBackup[],
-    log: Log,
-  ): StoredIndex {
-    return new StoredIndex(deps, backups.toReversed(), log);
+  static inMemory(backups: readonly StoredBackup[], log: Log): StoredIndex {
+    return new StoredIndex(undefined, backups.toReversed(), log);
   }
 
   /** Whether the index can be saved with the given secrets. */
@@ -95,7 +94,7 @@ export class StoredIndex {
 
   /** Replaces the file, if anything has changed. If two processes do so at once, the backups that one has added are read again. */
   async save(): Promise<void> {
-    if (!this.#isChanged || !this.isUnlocked) return;
+    if (this.deps === undefined || !this.#isChanged || !this.isUnlocked) return;
     this.#isChanged = false;
     const { backupFolder, name } = this.deps;
     const keys = this.backups.toReversed().flatMap(({ id }) => {
@@ -104,7 +103,7 @@ export class StoredIndex {
     });
     const table = this.table.without(this.#onlyInMemory);
     try {
-      await backupFolder.index?.write(
+      await backupFolder.records.index.write(
         name,
         encryptIndex(table, keys.slice(0, MAX_KEYS), this.#fileKey),
       );
@@ -113,15 +112,15 @@ export class StoredIndex {
     }
   }
 
-  async #load(): Promise<void> {
-    const { backupFolder, name, decryption } = this.deps;
+  async #load(deps: IndexDependencies): Promise<void> {
+    const { backupFolder, name, decryption } = deps;
     const files = this.backups.map(({ files: [file] }) => file).filter(isIntact);
     const intact = new Map(files.map((file) => [file.manifest.id, file]));
     const newest = files.at(-1);
-    if (backupFolder.index === undefined || newest === undefined) return;
-    const secret = (this.#secret = await readBackupSecret(newest, this.deps, decryption));
+    if (newest === undefined) return;
+    const secret = (this.#secret = await readBackupSecret(newest, deps, decryption));
     try {
-      const file = await backupFolder.index.read(name);
+      const file = await backupFolder.records.index.read(name);
       if (file !== undefined) await this.#unseal(file, intact, newest);
     } finally {
       this.#keys.set(newest.manifest.id, wrapKey(this.#fileKey, secret.bytes));
@@ -167,7 +166,7 @@ export class StoredIndex {
 
   /** Returns undefined unless the secrets of the newest backup open this one. */
   async #secretOf(backup: BackupFile): Promise<BackupSecret | undefined> {
-    if (this.#secret === undefined) return undefined;
+    if (this.deps === undefined || this.#secret === undefined) return undefined;
     return readBackupSecret(backup, this.deps, this.#secret.openedWith).catch(() => undefined);
   }
 }

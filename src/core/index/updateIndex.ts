@@ -78,7 +78,7 @@ export async function isIndexed(
   { manifest }: BackupFile,
   backupFolder: IndexDependencies['backupFolder'],
 ): Promise<boolean> {
-  const file = await backupFolder.index?.read(manifest.cluster).catch(() => undefined);
+  const file = await backupFolder.records.index.read(manifest.cluster).catch(() => undefined);
   return file !== undefined && readIndexHeader(file)?.noted.includes(manifest.id) === true;
 }
 

@@ -55,7 +55,7 @@ export async function listHosted(
 /** Never fails, because a restore from the platform must work without the backup folder. */
 export async function readRecord({ backupFolder, name }: ClusterDependencies, { log }: RunContext) {
   try {
-    return (await backupFolder.platformRecord?.read(name)) ?? [];
+    return await backupFolder.records.platformBackups.read(name);
   } catch (error) {
     log.warn(`${toErrorInfo(error).message} Pins and safety backups may not be marked.`);
     return [];

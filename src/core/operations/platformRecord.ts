@@ -2,7 +2,7 @@ import { withRecord } from '../backups/platformBackups';
 import { toErrorInfo } from '../errors';
 import type { HostedBackup } from '../model/model';
 import type { ClusterDependencies, RunContext } from '../ports';
-import type { RecordedBackup } from '../ports/backupFolder';
+import type { RecordedBackup } from '../ports/folderRecords';
 import { hostedBackupsOf } from './backupStorage';
 import { runWithLock, warnIfUnsaved } from './optionalWrite';
 
@@ -101,8 +101,9 @@ function updateEntry(cluster: Cluster, change: RecordedBackup): Promise<void> {
 }
 
 async function updateRecord(
-  { backupFolder: { platformRecord }, name }: Cluster,
+  { backupFolder, name }: Cluster,
   change: (record: RecordedBackup[]) => RecordedBackup[],
 ): Promise<void> {
-  await platformRecord?.write(name, change(await platformRecord.read(name)));
+  const { platformBackups } = backupFolder.records;
+  await platformBackups.write(name, change(await platformBackups.read(name)));
 }

@@ -61,7 +61,7 @@ export async function waitForBackup(
   cluster: string,
   context: Context,
 ): Promise<void> {
-  const readHolder = async () => backupFolder.lockHolder?.(cluster).catch(() => undefined);
+  const readHolder = async () => backupFolder.lockHolder(cluster).catch(() => undefined);
   for (;;) {
     const holder = await untilCancelled(readHolder(), context.signal);
     if (holder === undefined || !isAwaited(holder, context)) return;

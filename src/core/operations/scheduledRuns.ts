@@ -11,7 +11,7 @@ import {
 import { backupsOf, factsOfBackup } from '../backups/backup';
 import { type PolicyBackup, toPolicyBackup } from '../backups/policyBackup';
 import type { RunContext, BackupFolder, ClusterDependencies } from '../ports';
-import type { LastScheduled } from '../ports/backupFolder';
+import type { LastScheduled } from '../ports/folderRecords';
 import { destructiveLines } from '../model/restoreChoices';
 import { nextToVerify, type VerifySchedule } from '../schedule/verificationDue';
 import { wasBackedUp } from '../schedule/backupDue';
@@ -77,7 +77,14 @@ export async function scheduledBackup(
         );
         return undefined;
       }
-      if (wasBackedUp(await deps.backupFolder.readLastScheduled(deps.name), backups, since, now)) {
+      if (
+        wasBackedUp(
+          await deps.backupFolder.records.lastScheduled.read(deps.name),
+          backups,
+          since,
+          now,
+        )
+      ) {
         context.log.debug(
           `Cluster "${deps.name}": the backup for ${run.since} was made and has been deleted since.`,
         );
@@ -187,7 +194,7 @@ async function recordScheduledTime(
   { log }: RunContext,
 ) {
   try {
-    await backupFolder.writeLastScheduled(name, scheduled);
+    await backupFolder.records.lastScheduled.write(name, scheduled);
   } catch (error) {
     const { message, code } = toErrorInfo(error);
     log.warn(`Cluster "${name}": the new backup could not be recorded: ${message} [${code}]`);

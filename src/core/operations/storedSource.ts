@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { type ErrorInfo, isCancellation, throwIfCancelled } from '../errors';
 import type { BackupFile, Manifest } from '../model/model';
-import type { BackupFolder, DataReader, DecryptionSecrets, Encryptor, RunContext } from '../ports';
+import type { BackupReader, DataReader, DecryptionSecrets, Encryptor, RunContext } from '../ports';
 import { BackgroundHash } from '../util/backgroundHash';
 
 /** Stored bytes to be read: a backup of a backup folder, or any file. */
@@ -35,7 +35,7 @@ export interface StoredSource {
 
 /** Returns exactly this file of a backup folder as a source. */
 export function folderSource(
-  backupFolder: Pick<BackupFolder, 'read'>,
+  backupFolder: Pick<BackupReader, 'read'>,
   backup: BackupFile,
 ): StoredSource & { backup: BackupFile } {
   const { file: name, bytes: size } = backup.manifest;

@@ -10,7 +10,7 @@ import { decideInStorages, deletableStorages } from './prunedStorages';
 import { counted } from '../../text/figures';
 import { warning, info } from '../model/planLines';
 import { limitsManualBackups } from '../retention/manualRule';
-import type { RunTimes } from '../ports/backupFolder';
+import type { RunTimes } from '../ports/folderRecords';
 
 /** A change of a cluster's policy, before it is written. */
 export interface PolicyPlan {

@@ -10,7 +10,7 @@ import { decideRetention, possibleStop } from '../retention/decide';
 import { formatIntervalText } from '../time/interval';
 import { isVerificationOverdue } from '../schedule/verificationDue';
 import { CHECK_RUNNER } from '../schedule/scheduleRunner';
-import type { LastScheduled } from '../ports/backupFolder';
+import type { LastScheduled } from '../ports/folderRecords';
 import { type BackupDue, pendingBackupOf } from '../schedule/backupDue';
 import { flawsText } from '../backups/halfRestored';
 import { overdueCopies } from './copyDue';

@@ -9,7 +9,7 @@ import {
 import { limitsManualBackups } from '../retention/manualRule';
 import { defined } from '../util/defined';
 import type { Observations } from '../backups/observations';
-import type { RunTimes } from '../ports/backupFolder';
+import type { RunTimes } from '../ports/folderRecords';
 import { decideDeletions } from '../retention/decideDeletions';
 import { trustedTime } from '../retention/trustedTime';
 

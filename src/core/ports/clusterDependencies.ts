@@ -3,7 +3,7 @@ import type { Adapter } from './adapter';
 import type { DecryptionSecrets, EncryptionRequest, Encryptor } from './encryption';
 import type { SnapshotFormat } from './format';
 import type { SystemDefinition } from './system';
-import type { BackupFolder } from './backupFolder';
+import type { BackupFolder, BackupReader } from './backupFolder';
 import type { Repositories } from './repositories';
 import type { BackupFile } from '../model/model';
 
@@ -28,6 +28,6 @@ export interface ClusterDependencies {
     others?: string[];
     unknown: string[];
   }>;
-  /** Runs work with the location of one of these copies as a backup folder. */
-  withLocation?: <T>(at: string, work: (copies: BackupFolder) => Promise<T>) => Promise<T>;
+  /** Runs work that reads the location of one of these copies. */
+  withLocation?: <T>(at: string, work: (copies: BackupReader) => Promise<T>) => Promise<T>;
 }

@@ -3,7 +3,7 @@ import type * as z from 'zod';
 import type { StartedDatabase } from '../model/manifest';
 import type { Manifest, RestoreChoices } from '../model/model';
 import type { Adapter } from './adapter';
-import type { RecordedBackup } from './backupFolder';
+import type { RecordedBackup } from './folderRecords';
 import type { Capabilities } from './capabilities';
 import type { Contents, EncryptedTempFile } from './contents';
 import type { DatabaseSource, TemporaryDatabases } from './databases';
@@ -368,7 +368,7 @@ export interface AdapterFolders {
   state: string;
   /** Absolute path of the cluster's backup folder. */
   backupFolder?: string;
-  /** See `BackupFolder.platformRecord`. It is empty if it can't be read. */
+  /** See `FolderRecords.platformBackups`. It is empty if it can't be read. */
   readPlatformRecord?: () => Promise<RecordedBackup[]>;
   /**
    * Opens a temporary file for plain bytes.

@@ -1,7 +1,7 @@
 import { isDumpId, isInDump } from '../model/dumpId';
 import type { Inventory, Loss } from '../model/inventory';
 import { isAlarm, type LossCause } from '../model/lossCauses';
-import type { MovedPlace } from '../ports/backupFolder';
+import type { MovedPlace } from '../ports/folderRecords';
 import { lossIn, sizeOf, type State } from './lossRules';
 import { isObjectsId, objectLossIn } from './lostObjects';
 import { withMovedServices, type Places } from './movedServices';

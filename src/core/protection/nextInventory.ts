@@ -2,7 +2,7 @@ import { isPartialScope, rehearsalOf } from '../backups/policyBackup';
 import { hasContents } from '../model/lossCauses';
 import type { Amount, FoundInventory, Inventory, Loss } from '../model/inventory';
 import type { Manifest } from '../model/model';
-import type { MovedPlace } from '../ports/backupFolder';
+import type { MovedPlace } from '../ports/folderRecords';
 import { defined } from '../util/defined';
 import { stillAcknowledged } from './acknowledge';
 import { SQLITE } from './databaseFiles';

@@ -1,6 +1,6 @@
 import type { PolicyBackup } from '../backups/policyBackup';
 import type { FolderRetention } from '../config/policy';
-import type { RunTimes } from '../ports/backupFolder';
+import type { RunTimes } from '../ports/folderRecords';
 import { createDateFormatter } from '../time/dateText';
 import {
   decideRetention,

@@ -1,5 +1,5 @@
 import { scheduledTimesFor, type ScheduleSettings } from '../schedule/scheduledTimes';
-import type { LastScheduled } from '../ports/backupFolder';
+import type { LastScheduled } from '../ports/folderRecords';
 import { pendingBackupOf } from '../schedule/backupDue';
 import { computeLifetimes, type ForecastBackup, type ForecastPeriod } from './lifetimes';
 

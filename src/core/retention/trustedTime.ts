@@ -1,6 +1,6 @@
 import type { PolicyBackup } from '../backups/policyBackup';
 import type { FolderRetention } from '../config/policy';
-import type { RunTimes } from '../ports/backupFolder';
+import type { RunTimes } from '../ports/folderRecords';
 import { addInterval } from '../time/interval';
 import { validSchedules } from './scheduleRule';
 

@@ -1,6 +1,6 @@
 import type { PolicyBackup } from '../backups/policyBackup';
 import { type ScheduledTimes, scheduledTimesFor, type ScheduleSettings } from './scheduledTimes';
-import type { LastScheduled } from '../ports/backupFolder';
+import type { LastScheduled } from '../ports/folderRecords';
 
 /**
  * A backup is listed only once it has finished. It does not count as missed for this long, or a quarter of the interval

@@ -106,7 +106,7 @@ export class DataAtLocation implements CopiedData {
     const { signal } = this.context;
     const files = await backupFolder.list(cluster);
     const folderId = await this.folderId();
-    const lineage = await backupFolder.lineage?.(cluster);
+    const lineage = await backupFolder.records.lineage.read(cluster);
     const request = { address: to, folders: copyFolders(cluster, files), signal };
     const { listing, repositories } = await listCopyFiles(store, request);
     this.listing = repositories;
@@ -157,7 +157,7 @@ export class DataAtLocation implements CopiedData {
 
   private async folderId(): Promise<string> {
     const { backupFolder } = this.location;
-    return (await backupFolder.id?.()) ?? backupFolder.location;
+    return (await backupFolder.id()) ?? backupFolder.location;
   }
 
   private async withUpload<T>(

@@ -187,14 +187,16 @@ export function createBackupFolderOperations({ record }: Runtime) {
       const { backupFolder: folder, cluster, ids } = params;
       const backupFolder = openBackupFolder(backupFolderOptions(folder, context.log));
       const files = await backupFolder.list(cluster);
-      const vanished = (await backupFolder.vanished(cluster, files)).map(({ id }) => id);
+      const vanished = (await backupFolder.records.knownIds.vanished(cluster, files)).map(
+        ({ id }) => id,
+      );
       const accepted = new Set(ids);
       const missing = files.flatMap(({ manifest: { id }, state }) =>
         state === 'missing' && accepted.has(id) ? id : [],
       );
       for (const id of missing) await backupFolder.remove(id);
       const lost = [...vanished.filter((id) => accepted.has(id)), ...missing];
-      if (lost.length > 0) await backupFolder.acknowledge(cluster, lost);
+      if (lost.length > 0) await backupFolder.records.knownIds.acknowledge(cluster, lost);
     },
 
     /** Returns how to go back to a safety backup, from the record of its restore. */

@@ -9,7 +9,7 @@ import type {
   Encryptor,
   KeySource,
   RunContext,
-  BackupFolder,
+  BackupReader,
 } from '../../core/ports';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { readStart } from '../../core/util/chunks';
@@ -59,7 +59,7 @@ export function createPassphraseOperations() {
       const backupFolder = openBackupFolder(backupFolderOptions(folder, context.log));
       const decryptor = await loadEncryptor();
       const encrypted = (await backupFolder.list(cluster)).filter(hasPassphrase);
-      if (newest && encrypted.length === 0 && (await backupFolder.takeover?.(cluster)))
+      if (newest && encrypted.length === 0 && (await backupFolder.records.takeover.read(cluster)))
         return findOpenedCopy({ cluster, locations, decryption }, context);
       const tried: PassphraseTestResult[] = [];
       for (const backup of newest ? encrypted.slice(0, 1) : encrypted) {
@@ -106,14 +106,14 @@ async function findOpenedCopy(
 ): Promise<PassphraseTestResult[]> {
   const { cluster, locations, decryption } = params;
   const { listLocation } = await import('../storage/listLocation');
-  const { withCopiesAsBackupFolder } = await import('../storage/copyLocation');
+  const { withLocationReader } = await import('../storage/copyLocation');
   const decryptor = await loadEncryptor();
   for (const at of locations) {
     try {
       const { files } = await listLocation(at, { cluster, inFolder: [], isNeeded: true }, signal);
       const copy = backupsOf(files.filter(hasPassphrase))[0]?.files[0];
       if (copy === undefined) continue;
-      const opens = await withCopiesAsBackupFolder(at, log, (copies) =>
+      const opens = await withLocationReader(at, log, (copies) =>
         whichPassphraseOpens(copies, copy, decryptor, decryption),
       );
       const { id, file, created } = copy.manifest;
@@ -127,12 +127,12 @@ async function findOpenedCopy(
 }
 
 async function whichPassphraseOpens(
-  backupFolder: BackupFolder,
+  reader: BackupReader,
   backup: BackupFile,
   decryptor: Encryptor,
   { previousPassphrases = [], ...present }: DecryptionSecrets,
 ): Promise<PassphraseTestResult['opens']> {
-  const head = await readBackupHead(backupFolder, backup);
+  const head = await readBackupHead(reader, backup);
   if (await canDecryptHead(decryptor, head, present)) return 'present';
   for (const passphrase of previousPassphrases) {
     if (await canDecryptHead(decryptor, head, { passphrase })) return 'former';
@@ -140,7 +140,7 @@ async function whichPassphraseOpens(
   return 'neither';
 }
 
-async function readBackupHead(backupFolder: BackupFolder, backup: BackupFile): Promise<Buffer> {
-  const stream = await backupFolder.read(backup);
+async function readBackupHead(reader: BackupReader, backup: BackupFile): Promise<Buffer> {
+  const stream = await reader.read(backup);
   return readStart(stream, 64 * 1024);
 }

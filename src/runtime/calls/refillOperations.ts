@@ -83,7 +83,7 @@ export function createRefillOperations(runtime: Runtime) {
       const rivals = rivalsText(cluster.name, files);
       if (rivals !== undefined)
         context.log.warn(`${rivals} A refill downloads the backups of all of them.`);
-      const ofFiles = planRefill(stored, { folderId: await backupFolder.id?.(), all });
+      const ofFiles = planRefill(stored, { folderId: await backupFolder.id(), all });
       const onUnknown = ({ path }: Copy, error: ErrorInfo) =>
         void unknown.push({ what: 'copy', where: path, error });
       const plan = await withRefillData(cluster, (data) =>

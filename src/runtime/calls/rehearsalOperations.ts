@@ -96,7 +96,7 @@ export function createRehearsalOperations({
         context,
         async (c) => {
           const rehearsal = await runRehearsal(c);
-          if (inFolder !== undefined) {
+          if (files.backupFolder !== undefined && inFolder !== undefined) {
             const saving = files.backupFolder.update(inFolder.manifest.id, (manifest) => ({
               ...manifest,
               drill: rehearsal,

@@ -48,7 +48,7 @@ export function createStatusOperation(environment: AdapterEnvironment) {
             return [];
           }));
       const records = await restoreRecords((name) => join(cluster.backupFolder, name), STALE_MS)
-        .list(cluster.name)
+        .read(cluster.name)
         .catch((error: unknown) => {
           c.log.info(`It is not known whether a restore is unfinished: ${messageOf(error)}`);
           return [];

@@ -2,7 +2,7 @@ import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { verifyBackup } from '../../core/operations/verify/verifyBackup';
 import { type VerifyResult, verifySource } from '../../core/operations/verifySource';
-import type { DecryptionSecrets, RunContext } from '../../core/ports';
+import type { BackupFolder, DecryptionSecrets, RunContext } from '../../core/ports';
 import { loadEncryptor } from '../cluster/createClusterDependencies';
 import type { SourceRef } from '../storage/sourceRef';
 import { formatOfSource } from '../cluster/sourceFormat';
@@ -65,9 +65,9 @@ export function createVerifyOperation({ record, threaded }: Runtime) {
       return result;
     }
     // `verifyBackup` saves the result itself, after it has imported an overwritten file again.
-    async function verifyInFolder({ onDamage: _, ...stored }: BackupSource) {
+    async function verifyInFolder({ onDamage: _, ...stored }: BackupSource, folder: BackupFolder) {
       const { backup, name: subject } = stored;
-      const deps = { ...(await depsFor(stored)), backupFolder };
+      const deps = { ...(await depsFor(stored)), backupFolder: folder };
       const result = await record(
         { kind: 'verify', id: activityId, cluster: backup.manifest.cluster, subject },
         context,
@@ -83,7 +83,9 @@ export function createVerifyOperation({ record, threaded }: Runtime) {
     }
 
     if (named?.backup.state !== 'present') return readFiles(files, context, verifyOther);
-    const result = await (named.copy === undefined ? verifyInFolder(named) : verifyOther(named));
+    const result = await (backupFolder !== undefined && named.copy === undefined
+      ? verifyInFolder(named, backupFolder)
+      : verifyOther(named));
     // The address of a copy does not lead to the backup's other files.
     if (result.error === undefined || named.copy !== undefined) return result;
     const intact = await findIntactFile(files, verifyOther, context);

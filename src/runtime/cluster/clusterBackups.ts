@@ -51,11 +51,9 @@ export async function backupsOfCluster(
     },
     ...more,
   };
-  // A location that is opened as a backup folder has no index, and no other records.
-  const hasRecords = sources.backupFolder.index !== undefined;
   const buckets = new Map<string, UnknownPart>();
   const onUnknown = (part: UnknownPart) => buckets.set(part.where, part);
-  if (hasRecords) sources.backupFolder = withPacksListed(sources.backupFolder, context.signal);
+  sources.backupFolder = withPacksListed(sources.backupFolder, context.signal);
   if (locations !== 'never')
     sources.backupFolder = withBucketsListed(sources.backupFolder, onUnknown, context.signal);
   const cacheFolder = join(userFolders(process.env).state, 'summaries');
@@ -65,14 +63,13 @@ export async function backupsOfCluster(
     ({ backups }) => decidingManifests(backups.filter(isStored), sources, context.clock.now()),
   );
   const unknown = [...list.unknown, ...buckets.values()];
-  const observed =
-    hasRecords && !unknown.some(({ what }) => what === 'backupFolder')
-      ? await readObservations(
-          { name, backupFolder, ...defined({ policy, file }) },
-          list.backups,
-          context.clock.now(),
-        )
-      : undefined;
+  const observed = unknown.some(({ what }) => what === 'backupFolder')
+    ? undefined
+    : await readObservations(
+        { name, backupFolder, ...defined({ policy, file }) },
+        list.backups,
+        context.clock.now(),
+      );
   return { ...list, unknown, observed };
 }
 

@@ -66,8 +66,8 @@ export async function storageDependencies(cluster: ResolvedCluster, log: Log) {
       return { files: own, expected, others: others.map(otherLineText), unknown };
     },
     withLocation: async (at, work) => {
-      const { withCopiesAsBackupFolder } = await import('../storage/copyLocation');
-      return withCopiesAsBackupFolder(at, log, work);
+      const { withLocationReader } = await import('../storage/copyLocation');
+      return withLocationReader(at, log, work);
     },
   } satisfies Partial<ClusterDependencies>;
 }

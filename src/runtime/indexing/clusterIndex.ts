@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import type { StoredBackup } from '../../core/backups/backup';
+import { backupsOf, type StoredBackup } from '../../core/backups/backup';
+import { isRemote } from '../../core/copies/copyAddress';
 import { type ErrorInfo, fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { type ListingTarget, listingWithData } from '../../core/index/dataListing';
 import { Lister, NeedsDataError } from '../../core/index/lister';
@@ -7,7 +8,7 @@ import type { Listing } from '../../core/index/listing';
 import { StoredIndex } from '../../core/index/storedIndex';
 import type { IndexTable } from '../../core/index/table';
 import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
-import type { Contents, DecryptionSecrets, Progress, RunContext } from '../../core/ports';
+import type { Contents, DecryptionSecrets, Log, Progress, RunContext } from '../../core/ports';
 import type { NodeRename } from '../../core/model/inventory';
 import { renamesIn } from '../../core/model/nodeRenames';
 import { counted } from '../../text/figures';
@@ -15,12 +16,12 @@ import { loadEncryptor } from '../cluster/createClusterDependencies';
 import type { BackupRef, SourceRef } from '../storage/sourceRef';
 import { formatOfSource } from '../cluster/sourceFormat';
 import { userFolders } from '../../host/environment/userFolders';
-import { openFolderOrCopies } from '../storage/openFolderOrCopies';
+import { openFolder, openFolderOrCopies } from '../storage/openFolderOrCopies';
 import { readSource } from '../reading/readSource';
 import { readToEnd } from '../reading/readToEnd';
 import { openEncryptedTempFile } from '../../host/state/encryptedTempFile';
 import { openDataOf } from './openDataOf';
-import { isUsable } from '../../core/backups/policyBackup';
+import { isReadable, isUsable } from '../../core/backups/policyBackup';
 import { datedBackup } from '../../core/backups/datedBackup';
 
 /** While many backups are read, the index is saved this often, so that a crash loses little. */
@@ -56,13 +57,23 @@ export async function openClusterIndex(
   location: IndexLocation,
   context: RunContext,
 ): Promise<ClusterIndex> {
-  const { cluster: name, decryption, withCopies } = location;
-  const backupFolder = await openFolderOrCopies(location.backupFolder, context.log);
-  const deps = { backupFolder, name, decryption, encryptor: await loadEncryptor() };
-  const index = withCopies
-    ? StoredIndex.inMemory(deps, withCopies, context.log)
-    : await StoredIndex.open(deps, context.log);
-  return new ClusterIndex(index, location, context);
+  return new ClusterIndex(await openStoredIndex(location, context.log), location, context);
+}
+
+async function openStoredIndex(
+  { backupFolder: address, cluster: name, decryption, withCopies }: IndexLocation,
+  log: Log,
+): Promise<StoredIndex> {
+  if (withCopies) return StoredIndex.inMemory(withCopies, log);
+  if (isRemote(address)) {
+    const copies = await (await openFolderOrCopies(address, log)).list(name);
+    return StoredIndex.inMemory(backupsOf(copies).filter(isReadable), log);
+  }
+  const backupFolder = openFolder(address, log);
+  return StoredIndex.open(
+    { backupFolder, name, decryption, encryptor: await loadEncryptor() },
+    log,
+  );
 }
 
 /** The index of a cluster, and the means to add the backups that it lacks. */

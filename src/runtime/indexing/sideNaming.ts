@@ -18,9 +18,9 @@ export async function namingOfSides(
   const [first, second] = await Promise.all([stateOf(from, context), stateOf(to, context)]);
   if (first === undefined || second === undefined || first.cluster !== second.cluster)
     return undefined;
-  const backupFolder = first.backupFolder ?? second.backupFolder;
+  const reader = first.reader ?? second.reader;
   // Copies can be compared while the backup folder is lost.
-  const files = (await backupFolder?.list(first.cluster).catch(() => [])) ?? [];
+  const files = (await reader?.list(first.cluster).catch(() => [])) ?? [];
   const renames = renamesIn(files.map(({ manifest }) => manifest));
   const oldest = Math.min(first.time, second.time);
   if (!renames.some(({ at }) => Date.parse(at) > oldest)) return undefined;
@@ -32,6 +32,5 @@ async function stateOf({ source, cluster }: Side, context: ReadingContext) {
   if (source?.kind !== 'backup') return undefined;
   const files = await findBackupFiles(source, context);
   const { manifest } = (await files.any()).backup;
-  const { backupFolder } = files;
-  return { cluster: manifest.cluster, time: Date.parse(manifest.created), backupFolder };
+  return { cluster: manifest.cluster, time: Date.parse(manifest.created), reader: files.reader };
 }

@@ -6,7 +6,7 @@ import type { Sheet } from '../../core/model/sheet';
 import type { PolicyBackup } from '../../core/backups/policyBackup';
 import type { ShownProblem } from './shownProblem';
 import type { BackupModeInfo, RetentionSettings } from '../../core/ports';
-import type { LastScheduled, RunTimes } from '../../core/ports/backupFolder';
+import type { LastScheduled, RunTimes } from '../../core/ports/folderRecords';
 
 export interface NamedBackup extends PolicyBackup {
   label?: string;

@@ -15,8 +15,8 @@ export async function continueLine(
   const { cluster, vault = '', machine } = source.backup?.manifest ?? source.manifest ?? {};
   const writer = writerOf({ vault, machine });
   if (cluster !== name || !writer) return;
-  const lineage = await backupFolder.lineage?.(name);
-  if (lineage?.continues.length !== 0 || lineage.folderIds.includes(vault)) return;
+  const lineage = await backupFolder.records.lineage.read(name);
+  if (lineage.continues.length !== 0 || lineage.folderIds.includes(vault)) return;
   try {
     if ((await backupFolder.list(name)).some(isWholeBackup)) return;
     await writeContinued(join(backupFolder.location, name), [writer]);

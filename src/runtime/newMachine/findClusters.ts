@@ -25,7 +25,7 @@ import { isIntactCopy, readCopy } from '../../core/operations/copy/copyFiles';
 import { readRenamesAt } from '../../core/operations/copy/copyRenames';
 import { hiddenTexts, unreadableTexts } from '../../core/operations/copy/copyText';
 import type { CopyStore, DecryptionSecrets, RunContext, StoredCopy } from '../../core/ports';
-import type { ClusterRename } from '../../core/ports/backupFolder';
+import type { ClusterRename } from '../../core/ports/folderRecords';
 import { counted } from '../../text/figures';
 import { utcTimeText } from '../../text/terminal';
 import { loadEncryptor } from '../cluster/createClusterDependencies';

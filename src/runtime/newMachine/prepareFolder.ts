@@ -8,7 +8,7 @@ import { isProtection } from '../../core/backups/restorable';
 import { configErrors } from '../../core/config/configErrors';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { RunContext } from '../../core/ports';
-import type { ClusterRename } from '../../core/ports/backupFolder';
+import type { ClusterRename } from '../../core/ports/folderRecords';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 
 export interface RecoveredFolder {

@@ -32,7 +32,7 @@ export async function storeConfiguration(
     const stored: StoredConfiguration = {
       version: 1,
       written: clock.now().toISOString(),
-      vault: await openBackupFolder(backupFolderOptions(backupFolder, log)).id?.(),
+      vault: await openBackupFolder(backupFolderOptions(backupFolder, log)).id(),
       entry: storedEntryOf(config, system),
     };
     const plain = Readable.from([Buffer.from(JSON.stringify(stored, undefined, 2))]);

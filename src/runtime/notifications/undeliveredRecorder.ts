@@ -3,7 +3,7 @@ import { openBackupFolder } from '../../backupFolder/backupFolder';
 import type { ClusterConfig } from '../../core/config/parse';
 import { messageOf } from '../../core/errors';
 import type { Log } from '../../core/ports';
-import type { Undelivered } from '../../core/ports/backupFolder';
+import type { Undelivered } from '../../core/ports/folderRecords';
 import type { ListingGuard } from '../storage/listingGuard';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import type { Delivery } from './delivery';
@@ -65,14 +65,15 @@ export class UndeliveredRecorder {
     // Throws if the folder is not mounted, where a missing record would say nothing.
     await folder.clusters();
     const now = new Date();
-    const before = await folder.undelivered(name);
+    const before = await folder.records.undelivered.read(name);
     const senders = before.filter(
       (one) =>
         one.sender !== sender && (keepsOthers || now.getTime() - Date.parse(one.at) < STALE_MS),
     );
     if (own)
       senders.push({ ...own, sender, user: userName(), host: hostname(), at: now.toISOString() });
-    if (own || senders.length < before.length) await folder.writeUndelivered(name, senders);
+    if (own || senders.length < before.length)
+      await folder.records.undelivered.write(name, senders);
   }
 }
 

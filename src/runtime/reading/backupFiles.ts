@@ -10,12 +10,12 @@ import type { BackupFile } from '../../core/model/model';
 import { readCopy } from '../../core/operations/copy/copyFiles';
 import { verificationOfDamage } from '../../core/operations/verify/recordDamage';
 import { folderSource, type StoredSource } from '../../core/operations/storedSource';
-import type { BackupFolder, RunContext } from '../../core/ports';
-import type { ClusterRename } from '../../core/ports/backupFolder';
+import type { BackupFolder, BackupReader, RunContext } from '../../core/ports';
+import type { ClusterRename } from '../../core/ports/folderRecords';
 import type { BackupRef } from '../storage/sourceRef';
 import { listLocation } from '../storage/listLocation';
-import { openCopyLocation } from '../storage/copyLocation';
-import { openFolderOrCopies } from '../storage/openFolderOrCopies';
+import { openCopyLocation, openLocationReader } from '../storage/copyLocation';
+import { openFolder } from '../storage/openFolderOrCopies';
 import { recordCopyResult, recordLocalDamage } from './copyResults';
 import { dataNextTo } from '../storage/dataOfSource';
 import { recoverableLines } from '../../core/backups/lines';
@@ -28,7 +28,10 @@ export type BackupSource = StoredSource & { backup: BackupFile };
 
 /** The files that a reference leads to. */
 export interface BackupFiles {
-  backupFolder: BackupFolder;
+  /** The backup folder or the location that the reference names. */
+  reader: BackupReader;
+  /** Undefined if the reference names a bucket or a remote. */
+  backupFolder: BackupFolder | undefined;
   /** The file that the reference names, in any state. Undefined if the backup exists only at other locations. */
   named: BackupSource | undefined;
   /** Whether `usable` has found no file of the cluster in the backup folder. */
@@ -53,9 +56,11 @@ export async function findBackupFiles(
   ref: BackupRef,
   context: ReadingContext,
 ): Promise<BackupFiles> {
-  const backupFolder = await openFolderOrCopies(ref.backupFolder, context.log);
+  const address = ref.backupFolder;
+  const backupFolder = isRemote(address) ? undefined : openFolder(address, context.log);
+  const reader = backupFolder ?? (await openLocationReader(address, context.log));
   let folderError: unknown;
-  const own = await listOwnFiles(ref, backupFolder).catch((error: unknown) => {
+  const own = await listOwnFiles(ref, reader).catch((error: unknown) => {
     folderError = error;
     return { named: undefined, all: () => Promise.resolve([]) };
   });
@@ -72,9 +77,10 @@ export async function findBackupFiles(
     const { location, manifest } = file;
     const openData = dataNextTo(file.path, file.hasHiddenData && manifest);
     if (location === undefined) {
-      const onDamage = (damage: ErrorInfo) =>
-        recordLocalDamage(backupFolder, file, damage, context);
-      return { ...folderSource(backupFolder, file), inFolder: file, onDamage, openData };
+      const onDamage =
+        backupFolder &&
+        ((damage: ErrorInfo) => recordLocalDamage(backupFolder, file, damage, context));
+      return { ...folderSource(reader, file), inFolder: file, onDamage, openData };
     }
     const inFolder = known.filter((one) => one.location === undefined);
     const recordedIn = inFolder.find((one) => one.manifest.id === manifest.id) ?? inFolder[0];
@@ -117,7 +123,9 @@ export async function findBackupFiles(
     const locations = new Set([...recorded, ...(ref.locations ?? [])]);
     locations.delete(ref.backupFolder);
     const renames =
-      folderError === undefined ? await knownRenames(backupFolder, cluster).catch(() => []) : [];
+      backupFolder !== undefined && folderError === undefined
+        ? await knownRenames(backupFolder, cluster).catch(() => [])
+        : [];
     const request = { cluster, inFolder: all, renames };
     copies ??= Promise.all(Array.from(locations, (at) => listCopiesAt(at, request, context)));
     const listed = (await copies).flat();
@@ -143,6 +151,7 @@ export async function findBackupFiles(
   }
 
   return {
+    reader,
     backupFolder,
     named: named && sourceOf(named),
     hasOnlyCopies: () => hasOnlyCopies,
@@ -155,14 +164,14 @@ export async function findBackupFiles(
 /** Finds the file with the reference's ID. The other files of its cluster are listed only on demand. */
 async function listOwnFiles(
   { backupFolder: address, id, cluster }: BackupRef,
-  backupFolder: BackupFolder,
+  reader: BackupReader,
 ): Promise<{ named: BackupFile | undefined; all: () => Promise<BackupFile[]> }> {
   const isLocation = isRemote(address);
-  const found = isLocation ? undefined : await backupFolder.get(id);
-  if (found) return { named: found, all: () => backupFolder.list(found.manifest.cluster) };
+  const found = isLocation ? undefined : await reader.get(id);
+  if (found) return { named: found, all: () => reader.list(found.manifest.cluster) };
   const listed = isLocation
-    ? (await backupFolder.list()).map((file) => ({ ...file, location: address }))
-    : await backupFolder.list(cluster);
+    ? (await reader.list()).map((file) => ({ ...file, location: address }))
+    : await reader.list(cluster);
   const named =
     listed.find(({ manifest }) => manifest.id === id) ??
     listed.find((file) => idsOf(file).includes(id));

@@ -22,31 +22,34 @@ type Context = Pick<RunContext, 'signal' | 'clock' | 'log'>;
 export async function recordCopyResult(
   source: { backup: BackupFile; copy: string; inFolder?: BackupFile | undefined },
   verification: Verification,
-  backupFolder: Pick<BackupFolder, 'update' | 'takeover' | 'id'>,
+  backupFolder: BackupFolder | undefined,
   context: Context,
 ): Promise<void> {
   const { backup, copy: location, inFolder } = source;
   const warn = warnAbout(backup, context);
-  if (inFolder === undefined) await recordInSourceFolder(backup, verification, context);
+  if (backupFolder === undefined || inFolder === undefined)
+    await recordInSourceFolder(backup, verification, context);
   else {
     const update = withResult(backup, verification);
     await recordCopy(backupFolder, inFolder.manifest.id, location, update, context).catch(warn);
   }
   // The current manifest of a hidden copy is not its own.
   if (!changesResult(backup, verification) || backup.hidden !== undefined) return;
-  if (await isReadForTest(backup, backupFolder)) return;
+  if (backupFolder !== undefined && (await isReadForTest(backup, backupFolder))) return;
   await saveInOwnManifest(location, backup, verification, context.signal).catch(warn);
 }
 
 /** Whether a test of a recovery reads another machine's copy. The backup folder may be lost, and then has no record. */
 async function isReadForTest(
   { manifest }: BackupFile,
-  backupFolder: Pick<BackupFolder, 'takeover' | 'id'>,
+  backupFolder: BackupFolder,
 ): Promise<boolean> {
-  const takeover = await backupFolder.takeover?.(manifest.cluster).catch(() => undefined);
+  const takeover = await backupFolder.records.takeover
+    .read(manifest.cluster)
+    .catch(() => undefined);
   if (takeover?.isTest !== true) return false;
   // The manifests in an old backup folder do not name it.
-  return manifest.vault === undefined || manifest.vault !== (await backupFolder.id?.());
+  return manifest.vault === undefined || manifest.vault !== (await backupFolder.id());
 }
 
 /** Records the damage of a file in a local folder, which may be a backup folder or a location. */

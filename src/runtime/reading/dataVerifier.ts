@@ -47,7 +47,7 @@ export function dataVerifier(
 async function clusterIn(backups: string, { log }: RunContext) {
   if (isRemote(backups)) return undefined;
   const backupFolder = openBackupFolder(backupFolderOptions(dirname(backups), log));
-  const id = await backupFolder.id?.().catch(() => undefined);
+  const id = await backupFolder.id().catch(() => undefined);
   return id === undefined ? undefined : { backupFolder, name: basename(backups) };
 }
 

@@ -179,7 +179,7 @@ async function openPath(path: string, context: ReadingContext): Promise<StoredSo
     const root = dirname(dirname(resolve(path)));
     const backupFolder = openBackupFolder(backupFolderOptions(root, context.log));
     // Any other folder is left as it is.
-    if ((await backupFolder.id?.().catch(() => undefined)) === undefined) return;
+    if ((await backupFolder.id().catch(() => undefined)) === undefined) return;
     await recordLocalDamage(
       backupFolder,
       { manifest, path: resolve(path), state: 'present' },

@@ -20,5 +20,5 @@ export async function countAsScheduled(
   const folder = openBackupFolder(backupFolderOptions(backupFolder, log));
   // A cluster that is added again may be overdue, which only a scheduled backup ends.
   if ((await folder.list(name)).some(({ manifest }) => manifest.origin.kind === 'schedule')) return;
-  await folder.writeLastScheduled(name, { moment: times.upTo(created), at: created });
+  await folder.records.lastScheduled.write(name, { moment: times.upTo(created), at: created });
 }

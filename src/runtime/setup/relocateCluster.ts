@@ -66,7 +66,7 @@ export async function moveToFolder(
   await move.to.begin();
   // The copies name the folder that they were made from, which tells them from another cluster's.
   const known = openKnownBackupFolders(folders.state);
-  const { folderIds = [] } = (await move.from.lineage?.(config.name)) ?? {};
+  const { folderIds } = await move.from.records.lineage.read(config.name);
   const ownIds = await known.ids(to);
   for (const id of [...folderIds, ...ownIds.toReversed()]) await known.remember(to, id);
   await moveCluster(move, locationsOf(config), switchOver, context);

@@ -3,8 +3,8 @@ import { copyFolders } from '../../core/copies/copyNames';
 import type { BackupFile } from '../../core/model/model';
 import { copyStatusIn, type CopyStatus } from '../../core/operations/copy/copyStatus';
 import { locationText } from '../../core/copies/copyAddress';
-import type { CopyStore, Log, BackupFolder } from '../../core/ports';
-import { openCopiesAsBackupFolder } from '../../backupFolder/copies/copiesAsBackupFolder';
+import type { CopyStore, Log, BackupReader } from '../../core/ports';
+import { copiesReader } from '../../backupFolder/copies/copiesReader';
 import { listCopies } from '../../backupFolder/copies/listCopies';
 import { openCopies } from '../../backupFolder/copies/openCopies';
 import { openKnownBackupFolders } from './knownBackupFolders';
@@ -17,9 +17,9 @@ export function openCopyLocation(to: string, lock?: LockSetting): Promise<CopySt
   return openCopies(to, openKnownBackupFolders(userFolders(process.env).state), lock);
 }
 
-/** Opens a location of copies as a read-only backup folder. */
-export async function openLocationAsFolder(to: string, log: Log): Promise<BackupFolder> {
-  return openCopiesAsBackupFolder(await openCopyLocation(to), to, log);
+/** Opens a location of copies for reading. Its connection is not closed. */
+export async function openLocationReader(to: string, log: Log): Promise<BackupReader> {
+  return copiesReader(await openCopyLocation(to), to, log);
 }
 
 /**
@@ -51,14 +51,14 @@ export async function copyStatusAt(
 }
 
 /** Reads the copies at a location without the backup folder. */
-export async function withCopiesAsBackupFolder<T>(
+export async function withLocationReader<T>(
   to: string,
   log: Log,
-  read: (copies: BackupFolder) => Promise<T>,
+  read: (copies: BackupReader) => Promise<T>,
 ): Promise<T> {
   const store = await openCopyLocation(to);
   try {
-    return await read(openCopiesAsBackupFolder(store, to, log));
+    return await read(copiesReader(store, to, log));
   } finally {
     store.close();
   }

@@ -13,7 +13,7 @@ import type { BackupFile, Manifest } from '../../core/model/model';
 import { copyStatusIn, isCopyGone } from '../../core/operations/copy/copyStatus';
 import { toPolicyBackup, isVerified } from '../../core/backups/policyBackup';
 import type { BackupFolderProblem, CopyStore } from '../../core/ports';
-import type { ClusterRename } from '../../core/ports/backupFolder';
+import type { ClusterRename } from '../../core/ports/folderRecords';
 import { withLinkedSignal } from '../../core/util/linkedSignal';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { shellWord } from '../../text/escape';

@@ -1,10 +1,14 @@
 import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { isRemote } from '../../core/copies/copyAddress';
-import type { BackupFolder, Log } from '../../core/ports';
+import type { BackupFolder, BackupReader, Log } from '../../core/ports';
 import { backupFolderOptions } from './backupFolderOptions';
 
-/** Opens a backup folder, or a location of copies as a read-only backup folder. */
-export async function openFolderOrCopies(location: string, log: Log): Promise<BackupFolder> {
-  if (!isRemote(location)) return openBackupFolder(backupFolderOptions(location, log));
-  return (await import('./copyLocation')).openLocationAsFolder(location, log);
+export function openFolder(folder: string, log: Log): BackupFolder {
+  return openBackupFolder(backupFolderOptions(folder, log));
+}
+
+/** Opens a backup folder or a location of copies for reading. */
+export async function openFolderOrCopies(location: string, log: Log): Promise<BackupReader> {
+  if (!isRemote(location)) return openFolder(location, log);
+  return (await import('./copyLocation')).openLocationReader(location, log);
 }

@@ -207,7 +207,9 @@ export class BackupsWatch {
     });
     const fail = () => Promise.reject(error);
     const lineage = () => Promise.resolve({ machine: thisMachine(), folderIds: [], continues: [] });
-    return { ...this.parts.openFolder(folder), waitingFiles: fail, list: fail, lineage };
+    const opened = this.parts.openFolder(folder);
+    const records = { ...opened.records, lineage: { read: lineage } };
+    return { ...opened, waitingFiles: fail, list: fail, records };
   }
 
   #watch(folder: string): LocalBackupFolder {

@@ -12,7 +12,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { ulid } from 'ulid';
 import type { LocalBackupFolder } from '../../../src/backupFolder/backupFolder';
-import { openCopiesAsBackupFolder } from '../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { copiesReader } from '../../../src/backupFolder/copies/copiesReader';
 import { listCopies } from '../../../src/backupFolder/copies/listCopies';
 import { openCopies } from '../../../src/backupFolder/copies/openCopies';
 import type { FolderRetention } from '../../../src/core/config/policy';
@@ -93,7 +93,7 @@ for (const [server, start] of Object.entries({ MinIO: startMinio, SeaweedFS: sta
       const store = await openCopies(address());
       const warnings: string[] = [];
       const log = { ...coreContext().log, warn: (text: string) => void warnings.push(text) };
-      const location = openCopiesAsBackupFolder(store, address(), log);
+      const location = copiesReader(store, address(), log);
       const files = (await location.list('prod')).reverse();
       const contents = await Promise.all(
         files.map(async (file) => String(await buffer(await location.read(file)))),

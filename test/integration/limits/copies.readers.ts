@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { rootCertificates } from 'node:tls';
 import { fromErrorInfo } from '../../../src/core/errors';
 import type { CopyStore, Log } from '../../../src/core/ports';
-import { openCopiesAsBackupFolder } from '../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { copiesReader } from '../../../src/backupFolder/copies/copiesReader';
 import { listCopies } from '../../../src/backupFolder/copies/listCopies';
 import { withCopyTimeouts } from '../../../src/backupFolder/copies/timeouts';
 import { openCopies } from '../../../src/backupFolder/copies/openCopies';
@@ -241,7 +241,7 @@ export const readers: Reader[] = [
         read: (name) =>
           Promise.resolve(Readable.from(faulty(texts.get(name) ?? Buffer.of(), trial, 4 << 20))),
       };
-      const backupFolder = openCopiesAsBackupFolder(mock, 's3://box', log);
+      const backupFolder = copiesReader(mock, 's3://box', log);
       return async () => {
         const { length } = await backupFolder.list();
         const [problem] = backupFolder.problems();
@@ -271,7 +271,7 @@ export const readers: Reader[] = [
           response.writeHead(200, { 'content-length': content.length, connection: 'close' });
         return faulty(trial.fault === 'slow' ? content.subarray(0, 9) : content, trial, 1);
       });
-      const backupFolder = openCopiesAsBackupFolder(store, 's3://box', log);
+      const backupFolder = copiesReader(store, 's3://box', log);
       const backups = await backupFolder.list();
       return async () => {
         let bytes = 0;

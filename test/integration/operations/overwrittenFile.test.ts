@@ -76,7 +76,7 @@ describe('A snapshot in the backup folder that another program overwrites each n
       [nightly.label, nightly.origin.kind, nightly.notes],
       ['nightly', 'manual', undefined],
     );
-    assert.deepEqual(await backupFolder.vanished('prod', files), []);
+    assert.deepEqual(await backupFolder.records.knownIds.vanished('prod', files), []);
   });
 
   it('becomes a new backup, with a note about the backup it replaced', async () => {

@@ -13,7 +13,7 @@ describe('vanished backups', () => {
   afterEach(() => remove());
 
   const vanished = async (cluster = 'prod') =>
-    (await backupFolder.vanished(cluster, await backupFolder.list(cluster)))
+    (await backupFolder.records.knownIds.vanished(cluster, await backupFolder.list(cluster)))
       .map(({ id }) => id)
       .sort();
   const idsOf = (...files: BackupFile[]) => files.map(({ manifest }) => manifest.id).sort();
@@ -24,9 +24,12 @@ describe('vanished backups', () => {
     await empty();
     await writeBackup(backupFolder);
     assert.deepEqual(await vanished(), lost);
-    await backupFolder.acknowledge('prod', lost);
+    await backupFolder.records.knownIds.acknowledge('prod', lost);
     assert.deepEqual(await vanished(), []);
-    assert.deepEqual((await backupFolder.acknowledged('prod')).map(({ id }) => id).sort(), lost);
+    assert.deepEqual(
+      (await backupFolder.records.knownIds.acknowledged('prod')).map(({ id }) => id).sort(),
+      lost,
+    );
   });
 
   it('are no longer reported when their files are back', async () => {
@@ -51,7 +54,7 @@ describe('vanished backups', () => {
   it('do not include a backup that was made after the listing, or whose manifest is lost', async () => {
     const listed = await backupFolder.list('prod');
     const { path } = await writeBackup(backupFolder);
-    assert.deepEqual(await backupFolder.vanished('prod', listed), []);
+    assert.deepEqual(await backupFolder.records.knownIds.vanished('prod', listed), []);
     await rm(`${path}.manifest.json`);
     assert.deepEqual(await vanished(), []);
   });

@@ -21,12 +21,12 @@ describe('the record of the last scheduled backup', () => {
   afterEach(() => remove());
 
   it('is stored per cluster, and is not listed as a backup', async () => {
-    assert.equal(await backupFolder.readLastScheduled('prod'), undefined);
-    await backupFolder.writeLastScheduled('prod', served('2026-11-22T11:00:00.000Z'));
+    assert.equal(await backupFolder.records.lastScheduled.read('prod'), undefined);
+    await backupFolder.records.lastScheduled.write('prod', served('2026-11-22T11:00:00.000Z'));
     const last = served('2026-11-22T12:00:00.000Z', '2026-11-22T12:00:07.120Z');
-    await backupFolder.writeLastScheduled('prod', last);
-    assert.deepEqual(await backupFolder.readLastScheduled('prod'), last);
-    assert.equal(await backupFolder.readLastScheduled('other'), undefined);
+    await backupFolder.records.lastScheduled.write('prod', last);
+    assert.deepEqual(await backupFolder.records.lastScheduled.read('prod'), last);
+    assert.equal(await backupFolder.records.lastScheduled.read('other'), undefined);
     assert.deepEqual(await readdir(join(folder, 'prod')), [NOTE]);
     assert.deepEqual(
       [await backupFolder.list(), await backupFolder.findUnmanagedFiles(), backupFolder.problems()],
@@ -39,9 +39,9 @@ describe('the record of the last scheduled backup', () => {
     const next = served('2026-11-22T12:00:00.000Z');
     for (const text of ['', '{"moment":"2026-11-22T1', '{"moment":5,"at":6}', 'x'.repeat(5000)]) {
       await writeFile(path, text);
-      assert.equal(await backupFolder.readLastScheduled('prod'), undefined);
-      await backupFolder.writeLastScheduled('prod', next);
-      assert.deepEqual(await backupFolder.readLastScheduled('prod'), next);
+      assert.equal(await backupFolder.records.lastScheduled.read('prod'), undefined);
+      await backupFolder.records.lastScheduled.write('prod', next);
+      assert.deepEqual(await backupFolder.records.lastScheduled.read('prod'), next);
     }
   });
 
@@ -51,13 +51,13 @@ describe('the record of the last scheduled backup', () => {
     const at = '2026-11-22T12:00:00.000Z';
     await writeFile(elsewhere, JSON.stringify({ moment: at, at }));
     await symlink(elsewhere, path);
-    assert.equal(await backupFolder.readLastScheduled('prod'), undefined);
+    assert.equal(await backupFolder.records.lastScheduled.read('prod'), undefined);
     await mkdir(join(folder, 'odd', NOTE), { recursive: true });
-    const noting = backupFolder.writeLastScheduled('odd', served(at));
+    const noting = backupFolder.records.lastScheduled.write('odd', served(at));
     await assert.rejects(noting, ({ message }: Error) => message.includes(NOTE));
     assert.deepEqual(await readdir(join(folder, 'odd')), [NOTE], 'nothing is left over');
     await assert.rejects(
-      backupFolder.writeLastScheduled('..', served(at)),
+      backupFolder.records.lastScheduled.write('..', served(at)),
       withCode('vault.badRequest'),
     );
   });

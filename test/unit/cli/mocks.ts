@@ -19,6 +19,7 @@ import type { Terminal } from '../../../src/cli/terminal/terminal';
 import { consulFormatInfo } from '../../../src/systems/consul/snapshot/format';
 import { z } from 'zod';
 import { notCalled } from '../../support/capabilities';
+import { mockRecords } from '../../support/mockRecords';
 
 const CONTENT = Buffer.alloc(36_434);
 const SUM = createHash('sha256').update(CONTENT).digest('hex');
@@ -310,8 +311,8 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
     clusters: () => Promise.resolve([...new Set(backups.map((one) => one.manifest.cluster))]),
     problems: () => world.problems ?? [],
     waitingFiles: () => Promise.resolve([]),
-    vanished: () => Promise.resolve([]),
-    acknowledged: () => Promise.resolve([]),
+    records: mockRecords(),
+    lockHolder: () => Promise.resolve(undefined),
     list: (name?: string) =>
       Promise.resolve(backups.filter((b) => name === undefined || b.manifest.cluster === name)),
     lock: () =>
@@ -348,6 +349,7 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
     },
     operations: () => Promise.resolve(operations),
     statusOperation: () => Promise.resolve(operations.status),
+    openFolder: () => Promise.resolve(backupFolder),
     openFolderOrCopies: () => Promise.resolve(backupFolder),
     activities: () =>
       Promise.resolve({

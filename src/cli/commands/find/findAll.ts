@@ -211,7 +211,7 @@ async function findDecryption(
   options: FindOptions,
 ) {
   const listing = async () =>
-    (await cli.services.openFolderOrCopies(backupFolder, cli.context.log)).list(name);
+    (await cli.services.openFolder(backupFolder, cli.context.log)).list(name);
   // The search reports a backup folder that can't be read.
   const backups = withCopies?.map(({ files: [file] }) => file) ?? (await listing().catch(() => []));
   const decryption: DecryptionSecrets = {};

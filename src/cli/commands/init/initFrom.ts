@@ -122,8 +122,8 @@ async function findWaiting(cli: Cli, { at, clusters, name }: Search, options: In
 
 /** Returns the backups of the machine that the earlier run has chosen, unless this run names another one. */
 async function recoveredLine(cli: Cli, config: ClusterConfig, found: ClusterAtLocation) {
-  const folder = await cli.services.openFolderOrCopies(config.backupFolder, cli.context.log);
-  const { continues = [] } = (await folder.lineage?.(config.name)) ?? {};
+  const folder = await cli.services.openFolder(config.backupFolder, cli.context.log);
+  const { continues } = await folder.records.lineage.read(config.name);
   if (continues.length === 0 || found.isBackupFolder) return found;
   const lines = found.byMachine ?? [found];
   return lines.find((line) => line.continues?.some((id) => continues.includes(id)));

@@ -97,7 +97,10 @@ async function deleteInBackupFolder(
     inFolder: { selected: [stored], all: list.backups, requirement: list.cluster },
     decryption: () => decryptionToFreeSpace(cli, found),
     remove: (plans, decryption) =>
-      operations.remove({ plans, backupFolder, ...defined({ decryption }) }, context),
+      operations.remove(
+        { plans, backupFolder: list.cluster.backupFolder, ...defined({ decryption }) },
+        context,
+      ),
   };
   const dialog: DeleteDialog = {
     terminal: { backupFolder, now },

@@ -19,7 +19,7 @@ export function labelCommand(program: Command, withCli: WithCli): void {
           throw coreErrors.badLabel({ message: `The label "${label}" can't be used: ${problem}` });
         }
         const changed = await changeFiles(await findBackup(cli, text), async (file) => {
-          const folder = await cli.services.openFolderOrCopies(file.backupFolder, cli.context.log);
+          const folder = await cli.services.openFolder(file.backupFolder, cli.context.log);
           return folder.update(file.backup.manifest.id, ({ label: _old, ...manifest }) =>
             label === '' ? manifest : { ...manifest, label },
           );

@@ -155,7 +155,7 @@ async function* verifyDueOfCluster(
   schedule: VerifySchedule,
 ): AsyncGenerator<VerifiedBackup> {
   const operations = await cli.operations();
-  const backupFolder = await cli.services.openFolderOrCopies(folder, cli.context.log);
+  const backupFolder = await cli.services.openFolder(folder, cli.context.log);
   const decryption = await availableDecryption(cli, { name, backupFolder: folder, ...config });
   // A backup that was left to another process, or can't be read, is not tried again in this run.
   const tried = new Set<string>();

@@ -37,7 +37,7 @@ export async function verifyAllCopies(cli: Cli, name: string | undefined, all: b
   for (const { name: cluster, backupFolder } of clusters) {
     if (!copies.some((at) => at.cluster === cluster && at.results.length === 0)) continue;
     // A cluster whose platform stores all backups has nothing to copy.
-    const folder = await cli.services.openFolderOrCopies(backupFolder, cli.context.log);
+    const folder = await cli.services.openFolder(backupFolder, cli.context.log);
     if ((await folder.list(cluster)).length > 0) cli.outcome.exit ||= EXIT.incomplete;
   }
 }

@@ -158,7 +158,7 @@ async function backUpIntoFolder(
 
 /** Half-restored files and a platform's environments have marks in the cluster instead. */
 async function hasHalfRestoredObjects({ backupFolder, name }: ClusterDependencies) {
-  const records = (await backupFolder.restores?.list(name).catch(() => undefined)) ?? [];
+  const records = await backupFolder.records.restores.read(name).catch(() => []);
   return records.some((record) => isUnfinished(record) && record.platform === undefined);
 }
 

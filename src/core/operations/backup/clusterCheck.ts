@@ -76,7 +76,7 @@ async function guardFirstBackup(
   const isStrict = deps.definition.isSameCluster !== undefined;
   if (listCopies === undefined || !(isScheduled || isStrict)) return;
   // After "init --from", the schedules have already waited for the restore.
-  if ((await backupFolder.takeover?.(name)) !== undefined) return;
+  if ((await backupFolder.records.takeover.read(name)) !== undefined) return;
   const { files: own, expected = own, unknown } = await listCopies(signal);
   const files = newCluster ? own : expected;
   if (!newCluster) {
@@ -107,7 +107,7 @@ export async function confirmNewCluster(
   { clock }: Context,
 ): Promise<void> {
   if (definition.isSameCluster !== undefined)
-    await backupFolder.writeOtherCluster?.(name, { confirmed: clock.now().toISOString() });
+    await backupFolder.records.otherCluster.write(name, { confirmed: clock.now().toISOString() });
   const files = (await backupFolder.list(name)).filter(namesCluster);
   const answers = files.map(({ manifest }) => isSame(manifest.source ?? {}));
   if (answers.find((answer) => answer !== undefined) !== false) return;

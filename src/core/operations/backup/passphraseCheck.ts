@@ -4,7 +4,7 @@ import { configErrors } from '../../config/configErrors';
 import { newPassphraseProblem } from '../../config/secrets';
 import { toErrorInfo } from '../../errors';
 import type { BackupFile } from '../../model/model';
-import type { DecryptionSecrets, ClusterDependencies, RunContext } from '../../ports';
+import type { BackupReader, DecryptionSecrets, ClusterDependencies, RunContext } from '../../ports';
 
 type Dependencies = Pick<
   ClusterDependencies,
@@ -62,7 +62,7 @@ export async function assertPassphraseOpensRecovered(
 ): Promise<void> {
   const { backupFolder, name, encryption, decryption } = deps;
   if (encryption.kind !== 'passphrase') return;
-  const takeover = await backupFolder.takeover?.(name);
+  const takeover = await backupFolder.records.takeover.read(name);
   if (takeover === undefined) return;
   const inFolder = await backupFolder.list(name);
   if (inFolder.some(provesPassphrase)) return;
@@ -128,7 +128,7 @@ async function newestWithPassphrase({
 }
 
 async function isWrongPassphrase(
-  { backupFolder, encryptor }: Dependencies,
+  { backupFolder, encryptor }: Pick<Dependencies, 'encryptor'> & { backupFolder: BackupReader },
   backup: BackupFile,
   secrets: DecryptionSecrets,
 ): Promise<boolean> {

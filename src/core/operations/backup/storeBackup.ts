@@ -111,8 +111,8 @@ async function writeAndCommit(
 
     context.progress({ phase: 'Saving the backup' });
     const finished = context.clock.now().toISOString();
-    const lineage = await backupFolder.lineage?.(deps.name);
-    const facts = { scope, inventory, encryption, finished, machine: lineage?.machine };
+    const { machine } = await backupFolder.records.lineage.read(deps.name);
+    const facts = { scope, inventory, encryption, finished, machine };
     const backup = await writer.commit(describeBackup(deps, source, written, options, facts));
     await index.save(backup);
     return backup;
@@ -160,7 +160,7 @@ async function takeInventory(
     incomplete: source.incomplete,
     halfRestored: source.halfRestored,
     created: options.created.toISOString(),
-    moves: await deps.backupFolder.movedPlaces?.(deps.name),
+    moves: await deps.backupFolder.records.movedPlaces.read(deps.name),
   });
 }
 

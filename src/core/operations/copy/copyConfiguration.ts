@@ -22,10 +22,11 @@ export async function copyConfiguration(
       .then(async (stored) => !(await hasText(stored, text)))
       .catch((error: unknown) => !hasCode(error, 'copies.denied'));
   try {
-    const text = await backupFolder.readConfiguration?.(cluster);
+    const text = await backupFolder.records.configuration.read(cluster);
     if (text === undefined) return;
-    const hasOwnName = isShared || (await backupFolder.takeover?.(cluster)) !== undefined;
-    const id = hasOwnName ? await backupFolder.id?.() : undefined;
+    const hasOwnName =
+      isShared || (await backupFolder.records.takeover.read(cluster)) !== undefined;
+    const id = hasOwnName ? await backupFolder.id() : undefined;
     const name = `${cluster}/${id === undefined ? CONFIGURATION_FILE : configurationFileOf(id)}`;
     if (isDue || (await differsFrom(name, text))) await store.write(name, text, signal);
   } catch (error) {

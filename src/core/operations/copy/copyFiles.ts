@@ -55,17 +55,17 @@ export async function putCopy(
 
 /** Returns the manifest that the copy of a file of the backup folder gets. */
 export async function manifestOfCopy(
-  backupFolder: Pick<BackupFolder, 'id' | 'takeover' | 'lineage'>,
+  backupFolder: Pick<BackupFolder, 'id' | 'records'>,
   manifest: Manifest,
 ): Promise<Manifest> {
   // The end of a restore does not reach the copies, so they would be kept forever.
   const { copies: _, neededBy: __, takenOver: ___, ...rest } = manifest;
-  const takenOver = (await backupFolder.takeover?.(manifest.cluster))?.at;
-  const { continues = [] } = (await backupFolder.lineage?.(manifest.cluster)) ?? {};
+  const takenOver = (await backupFolder.records.takeover.read(manifest.cluster))?.at;
+  const { continues } = await backupFolder.records.lineage.read(manifest.cluster);
   return {
     ...rest,
     file: copyName(manifest),
-    ...defined({ vault: await backupFolder.id?.(), takenOver }),
+    ...defined({ vault: await backupFolder.id(), takenOver }),
     ...(continues.length > 0 && { continues }),
   };
 }

@@ -9,7 +9,7 @@ import { renamesSchema } from '../../backups/renamesSchema';
 import { locationText } from '../../copies/copyAddress';
 import { hasCode, throwIfCancelled, toErrorInfo } from '../../errors';
 import type { CopyStore, RunContext } from '../../ports';
-import type { ClusterRename } from '../../ports/backupFolder';
+import type { ClusterRename } from '../../ports/folderRecords';
 import { parseJson } from '../../util/parseJson';
 import { readStart } from '../../util/chunks';
 import type { OpenLocation } from './copyTypes';
@@ -54,8 +54,10 @@ export async function copyRenames(
     const all = [...stored];
     // With those of the other clusters, which may be writing the same file now.
     for (const rename of known.filter(isNew)) {
-      const lineage = await backupFolder.lineage?.(currentNameOf(known, rename.to, rename.at));
-      all.push({ links: lineage && [...lineage.folderIds, ...linksOf(lineage)], ...rename });
+      const lineage = await backupFolder.records.lineage.read(
+        currentNameOf(known, rename.to, rename.at),
+      );
+      all.push({ links: [...lineage.folderIds, ...linksOf(lineage)], ...rename });
     }
     all.sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
     await store.write(RENAMES_FILE, `${JSON.stringify(all)}\n`, signal);

@@ -1,7 +1,7 @@
 import { backupsOf, isUsableFile } from '../../backups/backup';
 import type { FolderRetention } from '../../config/policy';
 import { toPolicyBackup } from '../../backups/policyBackup';
-import type { RunTimes } from '../../ports/backupFolder';
+import type { RunTimes } from '../../ports/folderRecords';
 import { decideWithRealDates, waitingForTime } from '../../retention/decideDeletions';
 import { lastRestored } from '../../retention/guards';
 import { addInterval, parseInterval } from '../../time/interval';

@@ -1,7 +1,7 @@
 import type { StoredBackup } from '../../backups/backup';
 import type { PolicyConfig } from '../../config/policy';
 import { writableLocations } from '../../copies/copyAddress';
-import type { RunTimes } from '../../ports/backupFolder';
+import type { RunTimes } from '../../ports/folderRecords';
 import { keptAtLocation } from './copyRetention';
 
 /** The copies at one location that are deleted together with a prune. */

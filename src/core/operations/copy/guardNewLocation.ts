@@ -23,13 +23,13 @@ export async function guardNewLocation(
 ): Promise<void> {
   const own = backups.flatMap(({ source }) => source ?? []).find(namesCluster)?.manifest;
   if (own === undefined || isSameCluster === undefined) return;
-  const { confirmed = '', unconfirmed } = (await backupFolder.otherCluster?.(cluster)) ?? {};
+  const { confirmed = '', unconfirmed } = await backupFolder.records.otherCluster.read(cluster);
   const isSame = (source: Readonly<Record<string, string>>) => isSameCluster(own, source);
   const ownCopies = backups.flatMap(({ copies }) => copies).map(({ backup }) => backup);
   // A refill makes the other cluster's copies our own, which confirms nothing.
   const isKnown =
     ownCopies.some((one) => namesCluster(one) && isSame(one.manifest.source ?? {}) !== false) ||
-    (await backupFolder.takeover?.(cluster)) !== undefined;
+    (await backupFolder.records.takeover.read(cluster)) !== undefined;
   const copies = [...ownCopies, ...foreign.map(({ backup }) => backup)].filter(
     ({ manifest }) => manifest.created > confirmed,
   );

@@ -13,7 +13,7 @@ import { manifestAt } from '../../copies/encryptedCopies';
 import { areOtherHosts } from '../../model/machineNames';
 import type { BackupFile, Manifest } from '../../model/model';
 import type { RunContext, StoredCopy } from '../../ports';
-import type { ClusterRename } from '../../ports/backupFolder';
+import type { ClusterRename } from '../../ports/folderRecords';
 import { isIntactCopy, isVisibleCopy } from './copyFiles';
 import type { CopyRecord } from './copyRecords';
 import type { OpenLocation, UnreadableCopy } from './copyTypes';
@@ -71,7 +71,7 @@ export async function readLocation(
 ): Promise<LocationState> {
   const { backupFolder, cluster, store, to } = location;
   const inFolder = await backupFolder.list(cluster);
-  const renames = (await backupFolder.renames?.()) ?? [];
+  const renames = await backupFolder.records.renames.read();
   const previousNames = previousNamesOf(await knownRenames(backupFolder, cluster), cluster);
   const folders = [...new Set([...copyFolders(cluster, inFolder), ...previousNames])];
   const listing = await location.list(store, { to, folders }, context);
@@ -87,7 +87,9 @@ export async function readLocation(
   const unreadable = matchToFiles(location, listing.unreadable, inFolder);
   const unreadableById = new Map(unreadable.map((one) => [one.id, one]));
   const copyOf = new Map([...own].map((copy) => [copy.backup, copy]));
-  const vanished = new Set((await backupFolder.vanished(cluster, inFolder)).map(({ id }) => id));
+  const vanished = new Set(
+    (await backupFolder.records.knownIds.vanished(cluster, inFolder)).map(({ id }) => id),
+  );
   const backups = backupsOf([...inFolder, ...copyOf.keys()]).map((backup) => ({
     backup,
     source: latestFile(filesInFolder(backup).filter(isUsableFile)),
@@ -140,8 +142,9 @@ async function otherMachineTest(
   { backupFolder, cluster }: OpenLocation,
   files: readonly BackupFile[],
 ) {
-  const { machine, continues = [] } = (await backupFolder.lineage?.(cluster)) ?? {};
-  const takenOver = (continues.length > 0 && (await backupFolder.takeover?.(cluster))?.at) || '';
+  const { machine, continues } = await backupFolder.records.lineage.read(cluster);
+  const takenOver =
+    (continues.length > 0 && (await backupFolder.records.takeover.read(cluster))?.at) || '';
   const manifests = files.map(({ manifest }) => manifest);
   const own = [machine, ...formerIdentities(machine, manifests)];
   return ({ manifest }: BackupFile) =>
@@ -160,9 +163,9 @@ async function ownCopies(
     return ({ backup }: StoredCopy) => stateKeys(backup).some((key) => keys.has(key));
   };
   const isKnown = isTwinOf(inFolder);
-  const folderId = await backupFolder.id?.();
+  const folderId = await backupFolder.id();
   // The files of an old backup folder and the first copies name no backup folder, but may be a lost machine's.
-  const takeover = await backupFolder.takeover?.(cluster);
+  const takeover = await backupFolder.records.takeover.read(cluster);
   const ownIds = takeover
     ? [folderId ?? '', ...(takeover.refilledFrom ?? [])]
     : [undefined, folderId];
@@ -187,7 +190,7 @@ async function leftBehindCopies(
   const elsewhere = others.filter((one) => folderOf(one) !== cluster && isVisibleCopy(one));
   if (elsewhere.length === 0) return [];
   // Another cluster may now have the previous name.
-  const folderId = await backupFolder.id?.();
+  const folderId = await backupFolder.id();
   const clusters = await backupFolder.clusters();
   return elsewhere.filter(
     (one) => one.backup.manifest.vault === folderId && !clusters.includes(folderOf(one)),

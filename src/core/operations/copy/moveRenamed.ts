@@ -29,10 +29,10 @@ export async function moveRenamed(
   );
   if (store.move === undefined || old.length === 0) return;
   progress({ phase: `Moving copies at ${to}` });
-  const { refilledFrom = [] } = (await backupFolder.takeover?.(cluster)) ?? {};
+  const { refilledFrom = [] } = (await backupFolder.records.takeover.read(cluster)) ?? {};
   // Also the backup folders that the cluster was moved from.
-  const { folderIds: earlier = [] } = (await backupFolder.lineage?.(cluster)) ?? {};
-  const folderIds = [undefined, await backupFolder.id?.(), ...earlier, ...refilledFrom];
+  const { folderIds: earlier } = await backupFolder.records.lineage.read(cluster);
+  const folderIds = [undefined, await backupFolder.id(), ...earlier, ...refilledFrom];
   // If a folder of the backup folder was copied instead of renamed, two clusters have the same backups.
   const others = (await backupFolder.list()).filter(({ manifest }) => manifest.cluster !== cluster);
   const otherClusterIds = new Set(others.map(({ manifest }) => manifest.id));

@@ -23,6 +23,6 @@ export async function recordPlainCopies(
   });
   const hasAny =
     hasUnreadable || readable.some(({ backup }) => backup.state === 'present' && isPlain(backup));
-  const writing = backupFolder.markPlainCopies?.(cluster, to, hasAny);
-  if (writing) await writeIfPossible(writing, 'Unencrypted copies may not be noticed.', log);
+  const writing = backupFolder.records.plainCopies.mark(cluster, to, hasAny);
+  await writeIfPossible(writing, 'Unencrypted copies may not be noticed.', log);
 }

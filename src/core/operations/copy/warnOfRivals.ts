@@ -12,7 +12,7 @@ export async function warnOfRivals(
   log: Log,
 ): Promise<void> {
   if (foreign.length === 0) return;
-  const id = await backupFolder.id?.();
+  const id = await backupFolder.id();
   const copies = [...backups.flatMap((one) => one.copies), ...foreign];
   const folders = copyingFolders(copies.map(({ backup }) => backup));
   const own = folders.find((one) => one.id === id);

@@ -127,7 +127,7 @@ async function removeOutdatedIndex(
 ): Promise<void> {
   const { backupFolder, cluster } = deps;
   try {
-    if (await isIndexOutdated(deps, tester)) await backupFolder.index?.remove(cluster);
+    if (await isIndexOutdated(deps, tester)) await backupFolder.records.index.remove(cluster);
   } catch (error) {
     left.push(leftFile({ file: '.notes', at: backupFolder.location, encryption: 'old' }, error));
   }

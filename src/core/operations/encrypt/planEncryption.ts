@@ -95,7 +95,7 @@ export async function isIndexOutdated(
   { backupFolder, cluster }: EncryptionDependencies,
   tester: EncryptionTester,
 ): Promise<boolean> {
-  const index = await backupFolder.index?.read(cluster);
+  const index = await backupFolder.records.index.read(cluster);
   if (index === undefined) return false;
   const currentIds = new Set(
     (await backupFolder.list(cluster)).flatMap(({ manifest }) =>

@@ -20,7 +20,7 @@ export async function findNeededData(
   const files = await backupFolder.list(cluster);
   const [problem] = [...backupFolder.problems(cluster), ...waiting];
   if (problem !== undefined) return `${problem.error.message} ${problem.error.next}`;
-  if ((await backupFolder.vanished(cluster, files)).length > 0)
+  if ((await backupFolder.records.knownIds.vanished(cluster, files)).length > 0)
     return `Backups have vanished. Put them back, or run "cluster-backup repair ${cluster} --acknowledge".`;
   const needed = new Map<string, Set<string>>();
   for (const { manifest } of files) {

@@ -197,7 +197,7 @@ async function decideOnPlatform(
   context: RunContext,
 ): Promise<PolicyDecisions> {
   // A listing goes on without the record, but a prune would then delete pinned backups.
-  await deps.backupFolder.platformRecord?.read(deps.name);
+  await deps.backupFolder.records.platformBackups.read(deps.name);
   const listing = await listHosted(deps, context);
   const { backups, mainGroup } = listing;
   // Pins or good backups may be missing from such a listing.

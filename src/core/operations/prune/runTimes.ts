@@ -1,6 +1,6 @@
 import { type PolicyBackup, toPolicyBackup } from '../../backups/policyBackup';
 import type { BackupFolder, RunContext } from '../../ports';
-import type { RunTimes } from '../../ports/backupFolder';
+import type { RunTimes } from '../../ports/folderRecords';
 import { type Run, runTimesFromBackups, trustedTime } from '../../retention/trustedTime';
 import { warnIfUnsaved } from '../optionalWrite';
 
@@ -22,7 +22,7 @@ export async function readTrustedTime(
   run: Run,
   backups?: readonly Pick<PolicyBackup, 'id' | 'created'>[],
 ): Promise<RunTimes> {
-  const recorded = await backupFolder.runTimes?.read(cluster);
+  const recorded = await backupFolder.records.runTimes.read(cluster);
   if (recorded !== undefined) return trustedTime(recorded, run);
   const all = backups ?? (await backupFolder.list(cluster)).map((file) => toPolicyBackup(file));
   const earlier = all.filter(({ id }) => id !== run.backupId);
@@ -43,10 +43,10 @@ export async function recordRun(
   const { backupFolder, cluster } = folder;
   const run = { ...details, now: clock.now().getTime() };
   const record = async () => {
-    const recorded = await backupFolder.runTimes?.read(cluster);
+    const recorded = await backupFolder.records.runTimes.read(cluster);
     const times = await readTrustedTime(folder, run, backups);
     if (run.backupId === undefined && recorded !== undefined && isAlike(recorded, times)) return;
-    await backupFolder.runTimes?.write(cluster, times);
+    await backupFolder.records.runTimes.write(cluster, times);
   };
   await warnIfUnsaved(record(), 'The time of this run was not recorded.', log);
 }

@@ -89,7 +89,7 @@ export async function refill(
   const lock = await backupFolder.lock(cluster, 'refill', 'copy', backupFolder.location);
   await runWithLock(lock, outer, async (context) => {
     // Until they are back, they count as vanished: their copies are kept, and the next refill continues with them.
-    await backupFolder.expect(
+    await backupFolder.records.knownIds.expect(
       cluster,
       plan.wanted.map(({ id }) => id),
     );

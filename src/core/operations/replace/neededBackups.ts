@@ -17,7 +17,7 @@ export async function keepNeededBackups(
   { among, onlyAdds = false }: { among?: readonly string[]; onlyAdds?: boolean } = {},
 ): Promise<void> {
   const update = async () => {
-    const records = (await backupFolder.restores?.list(name).catch(() => undefined)) ?? [];
+    const records = await backupFolder.records.restores.read(name).catch(() => []);
     const needed = [...ids, ...backupsNeededBy(records.filter(isUnfinished))];
     for (const { manifest } of await backupFolder.list()) {
       const isNeeded = isAmong(manifest, needed);

@@ -25,12 +25,12 @@ export async function otherMachineLines(
     ['update', 'delete', 'conflict'].includes(action),
   );
   if (cluster !== name || machine === undefined || meetsData === false) return [];
-  const own = await backupFolder.lineage?.(name);
-  if (own === undefined || !areOtherMachines(machine, own.machine)) return [];
+  const own = await backupFolder.records.lineage.read(name);
+  if (!areOtherMachines(machine, own.machine)) return [];
   if (own.folderIds.includes(vault) && isRenamedMachine(machine, own.machine)) return [];
   if (own.continues.includes(writerOf({ vault, machine }) ?? '')) {
     // The user has chosen that machine, but may be recovering it on one that is in use.
-    const takeover = await backupFolder.takeover?.(name);
+    const takeover = await backupFolder.records.takeover.read(name);
     if (!meetsData || !takeover?.awaitsRestore) return [];
   }
   if (await backupFolder.get(id).catch(() => undefined)) return [];

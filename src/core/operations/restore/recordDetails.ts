@@ -65,7 +65,7 @@ export async function writeDetails(
   // Expired keys must not block a restore. The plan has warned about them.
   const keys = encryption.kind === 'openpgp' ? { ...encryption, evenExpired: true } : encryption;
   if (keys.kind !== 'none') ({ stream } = await encryptor.encrypt(stream, keys));
-  await backupFolder.restores?.writeDetails(name, id, await buffer(stream));
+  await backupFolder.records.restores.writeDetails(name, id, await buffer(stream));
 }
 
 /** Returns undefined if they are gone, or can't be read with these secrets. */
@@ -73,7 +73,7 @@ export async function readDetails(
   reader: RecordReader,
   { id }: Pick<RecordedRestore, 'id'>,
 ): Promise<RestoreDetails | undefined> {
-  const stored = await reader.backupFolder.restores?.readDetails(reader.name, id);
+  const stored = await reader.backupFolder.records.restores.readDetails(reader.name, id);
   return stored && parseStored(stored, detailsSchema, reader);
 }
 
@@ -140,7 +140,7 @@ export async function findWayBack(
   { id, previousIds = [], origin, format, revert: inManifest }: Manifest,
 ): Promise<WayBack | undefined> {
   if (origin.kind !== 'safety' && inManifest === undefined) return undefined;
-  const records = (await reader.backupFolder.restores?.list(reader.name).catch(() => [])) ?? [];
+  const records = await reader.backupFolder.records.restores.read(reader.name).catch(() => []);
   const record = records.findLast(
     ({ safetyBackup = '', canGoBack }) => canGoBack && [id, ...previousIds].includes(safetyBackup),
   );

@@ -134,7 +134,7 @@ export class RecordedRun {
   async #writeList(records: readonly ListedRestore[]): Promise<void> {
     const { backupFolder, name } = this.deps;
     const others = records.filter(({ id }) => id !== this.#record.id);
-    await backupFolder.restores?.write(name, [...others, this.#record]);
+    await backupFolder.records.restores.write(name, [...others, this.#record]);
   }
 
   async #withoutOld(records: readonly ListedRestore[]): Promise<readonly ListedRestore[]> {

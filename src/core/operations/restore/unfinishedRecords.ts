@@ -20,8 +20,8 @@ type Asked = { [Part in 'adapter' | 'definition']?: ClusterDependencies[Part] | 
 export type RecordedCluster = Pick<ClusterDependencies, 'backupFolder' | 'name'> & Asked;
 
 /** Oldest first. A backup folder that can't be read has none, because it must not block a restore. */
-export async function readRecords({ backupFolder, name }: RecordedCluster) {
-  return (await backupFolder.restores?.list(name).catch(() => undefined)) ?? [];
+export function readRecords({ backupFolder, name }: RecordedCluster) {
+  return backupFolder.records.restores.read(name).catch(() => []);
 }
 
 /** Whether a later restore may still finish it. */
@@ -164,13 +164,13 @@ async function changeStates(
   context: RunContext,
 ): Promise<void> {
   const { backupFolder, name } = cluster;
-  if (states.size === 0 || backupFolder.restores === undefined) return;
+  if (states.size === 0) return;
   const changed = records.map((record) => {
     const state = states.get(record.id);
     return state === undefined ? record : { ...record, state, isRunning: false };
   });
   const consequence = 'The record of an earlier restore was not updated.';
-  await warnIfUnsaved(backupFolder.restores.write(name, changed), consequence, context.log);
+  await warnIfUnsaved(backupFolder.records.restores.write(name, changed), consequence, context.log);
   await markNeededBackups(
     cluster,
     records.filter(({ id }) => states.has(id)),

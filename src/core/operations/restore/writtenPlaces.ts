@@ -34,9 +34,9 @@ export async function recordWrittenPlaces(
   const written = [...filled, ...created].filter(({ from }) => done.has(from));
   const refilled = refilledPlaces({ changes, data }, done).map((id) => ({ from: id, to: id }));
   const writes = [...written, ...refilled].map((write) => ({ ...write, at }));
-  if (writes.length === 0 || backupFolder.addMovedPlaces === undefined) return;
+  if (writes.length === 0) return;
   const consequence = 'The next backup may report the restored data as lost.';
-  await writeIfPossible(backupFolder.addMovedPlaces(name, writes), consequence, log).catch(
+  await writeIfPossible(backupFolder.records.movedPlaces.add(name, writes), consequence, log).catch(
     (error: unknown) => log.warn(`${toErrorInfo(error).message} ${consequence}`),
   );
 }

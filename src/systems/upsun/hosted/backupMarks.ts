@@ -9,7 +9,7 @@ import { isCancellation, toErrorInfo, type ErrorInfo } from '../../../core/error
 import type { HostedBackup } from '../../../core/model/model';
 import { restoreRecordSchema } from '../../../core/model/restoreRecord';
 import type { RunContext } from '../../../core/ports';
-import type { RecordedBackup } from '../../../core/ports/backupFolder';
+import type { RecordedBackup } from '../../../core/ports/folderRecords';
 import { parseJson } from '../../../core/util/parseJson';
 import type { UpsunConnections } from '../api/connections';
 import { RUNNING_STATES, BACKUP_ACTIVITY } from '../api/activityTypes';

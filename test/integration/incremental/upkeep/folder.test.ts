@@ -315,7 +315,7 @@ describe('the upkeep of a repository in the backup folder', function () {
 
   it('makes a lost manifest again, and forgets nothing until then', async () => {
     await rm(`${fileOf(two.second)}.manifest.json`);
-    await two.folder.acknowledge('prod', [two.second.manifest.id]);
+    await two.folder.records.knownIds.acknowledge('prod', [two.second.manifest.id]);
     await freeSpace();
     const params = { ...two.target, clusters: [{ name: 'prod', system: 'swarm' }] };
     const imported = async () =>

@@ -37,8 +37,10 @@ function typing(typed: string[], { env = {}, awaitsRestore = false, lacksKeys = 
   const services = {
     clock: { now: () => NOW },
     lacksBucketKeys: () => Promise.resolve(lacksKeys),
-    openFolderOrCopies: () =>
-      Promise.resolve({ takeover: () => Promise.resolve({ awaitsRestore }) }),
+    openFolder: () =>
+      Promise.resolve({
+        records: { takeover: { read: () => Promise.resolve({ awaitsRestore }) } },
+      }),
   } as unknown as Services;
   const testLocation = ({ at }: { at: string }) =>
     at === BUCKET

@@ -3,6 +3,7 @@ import { recoverableLines } from '../../../../src/core/backups/lines';
 import { sortCopies } from '../../../../src/core/backups/ownLine';
 import type { BackupFile } from '../../../../src/core/model/model';
 import { backup } from '../../cli/mocks';
+import { mockRecords } from '../../../support/mockRecords';
 
 const machineNamed = (name: string, id = '00000000') => ({ name, id });
 const [web1, web2, web3] = [machineNamed('web1'), machineNamed('web2'), machineNamed('web3')];
@@ -17,7 +18,8 @@ const foldersOf = (files: BackupFile[]) =>
 /** Returns the folders of the own and of the offered copies, as the backup folder X sees them. */
 async function seenBy(machine: typeof web1, copies: BackupFile[], continues: string[] = []) {
   const lineage = () => Promise.resolve({ machine, folderIds: ['X'], continues });
-  const { own, offered } = await sortCopies({ lineage }, 'prod', [], copies);
+  const records = mockRecords({ lineage: { read: lineage } });
+  const { own, offered } = await sortCopies({ records }, 'prod', [], copies);
   return [foldersOf(own), foldersOf(offered)];
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { findNeededData } from '../../../../src/core/operations/prune/neededData';
 import type { BackupFolder } from '../../../../src/core/ports';
+import { mockRecords } from '../../../support/mockRecords';
 
 describe('The data that backups need', () => {
   const isKnown = async (version: number, bytes: number) => {
@@ -10,7 +11,7 @@ describe('The data that backups need', () => {
       waitingFiles: () => Promise.resolve([]),
       list: () => Promise.resolve([{ manifest }]),
       problems: () => [],
-      vanished: () => Promise.resolve([]),
+      records: mockRecords(),
     } as unknown as BackupFolder;
     return typeof (await findNeededData(mockFolder, 'prod')) !== 'string';
   };

@@ -144,17 +144,19 @@ describe('a scheduled backup', () => {
 
   it('is made even if its scheduled time cannot be recorded', async () => {
     const full = () => Promise.reject(new Error('There is no room.'));
-    assert.ok((await run(deps({ writeLastScheduled: full }))) !== undefined);
+    const lastScheduled = { ...backupFolder.records.lastScheduled, write: full };
+    const records = { ...backupFolder.records, lastScheduled };
+    assert.ok((await run(deps({ records }))) !== undefined);
     assert.equal((await made()).length, 1);
   });
 
   it('has its scheduled time recorded only after it is made', async () => {
     const before = () => Promise.reject(new Error('No.'));
     await assert.rejects(run(deps(), { before }));
-    assert.equal(await backupFolder.readLastScheduled('prod'), undefined);
+    assert.equal(await backupFolder.records.lastScheduled.read('prod'), undefined);
     await run();
     const served = { moment: Date.parse(SINCE), at: NOW.getTime() };
-    assert.deepEqual(await backupFolder.readLastScheduled('prod'), served);
+    assert.deepEqual(await backupFolder.records.lastScheduled.read('prod'), served);
   });
 
   it('is not made twice, because the check for an existing backup comes after the lock', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Inventory } from '../../../../src/core/model/inventory';
-import type { MovedPlace } from '../../../../src/core/ports/backupFolder';
+import type { MovedPlace } from '../../../../src/core/ports/folderRecords';
 import { withAcknowledgement } from '../../../../src/core/protection/acknowledge';
 import { nextInventory } from '../../../../src/core/protection/nextInventory';
 import { inventoryReasons } from '../../../../src/core/protection/protection';

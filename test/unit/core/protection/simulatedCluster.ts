@@ -2,7 +2,7 @@ import { backupsOf } from '../../../../src/core/backups/backup';
 import type { Amount, FoundInventory } from '../../../../src/core/model/inventory';
 import { liftManifest } from '../../../../src/core/model/liftManifest';
 import type { BackupFile } from '../../../../src/core/model/model';
-import type { MovedPlace } from '../../../../src/core/ports/backupFolder';
+import type { MovedPlace } from '../../../../src/core/ports/folderRecords';
 import { withAcknowledgement } from '../../../../src/core/protection/acknowledge';
 import { nextInventory } from '../../../../src/core/protection/nextInventory';
 import { canAcknowledge } from '../../../../src/core/protection/protection';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import type { FolderRetention } from '../../../../src/core/config/policy';
-import type { RunTimes } from '../../../../src/core/ports/backupFolder';
+import type { RunTimes } from '../../../../src/core/ports/folderRecords';
 import { decideRetention } from '../../../../src/core/retention/decide';
 import { decideDeletions } from '../../../../src/core/retention/decideDeletions';
 import { runTimesFromBackups, trustedTime } from '../../../../src/core/retention/trustedTime';

@@ -11,6 +11,7 @@ import { forecastBackupFolder } from '../../../../src/core/retention/forecastBac
 import { backupSheet } from '../../../../src/sheets/backup';
 import { backupsTable } from '../../../../src/sheets/backupsTable';
 import { made, NOW } from '../backups/files';
+import { mockRecords } from '../../../support/mockRecords';
 
 const PLACES = ['volume/node1/data'];
 const SAFETY = {
@@ -96,7 +97,8 @@ describe('A backup that an unfinished restore needs', () => {
   });
 
   it('has copies that can expire', async () => {
-    assert.equal((await manifestOfCopy({}, needed.manifest)).neededBy, undefined);
+    const mockFolder = { id: () => Promise.resolve(undefined), records: mockRecords() };
+    assert.equal((await manifestOfCopy(mockFolder, needed.manifest)).neededBy, undefined);
   });
 
   it('is not displaced afterwards by the safety backups of further attempts', () => {

@@ -14,7 +14,7 @@ describe('the first backup of a set-up', () => {
       const created = Date.parse(manifest.created) + 2 * 86_400_000;
       const config = cluster({ backupFolder: folder, policy });
       await countAsScheduled({ config, created }, coreContext());
-      return (await backupFolder.readLastScheduled('prod')) !== undefined;
+      return (await backupFolder.records.lastScheduled.read('prod')) !== undefined;
     } finally {
       await remove();
     }

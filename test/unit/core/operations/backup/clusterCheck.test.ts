@@ -3,6 +3,7 @@ import type { BackupFile } from '../../../../../src/core/model/model';
 import { guardClusterChange } from '../../../../../src/core/operations/backup/clusterCheck';
 import type { BackupFolder, ClusterDependencies } from '../../../../../src/core/ports';
 import { backup, OTHER_ID } from '../../../cli/mocks';
+import { mockRecords } from '../../../../support/mockRecords';
 
 const LATER = { id: OTHER_ID, created: '2026-11-21T00:00:00.000Z' };
 const ofLost = backup({ source: { uid: 'lost' } });
@@ -20,10 +21,12 @@ function guard(
     definition = {},
   } = {},
 ): Promise<void> {
-  const backupFolder: Pick<BackupFolder, 'list' | 'takeover' | 'problems'> = {
+  const backupFolder: Pick<BackupFolder, 'list' | 'records' | 'problems'> = {
     problems: () => [],
     list: () => Promise.resolve(inFolder),
-    takeover: () => Promise.resolve(isRecovered ? { awaitsRestore: false } : undefined),
+    records: mockRecords({
+      takeover: { read: () => Promise.resolve(isRecovered ? { awaitsRestore: false } : undefined) },
+    }),
   };
   const listCopies = () => Promise.resolve({ files, expected, unknown });
   return guardClusterChange(

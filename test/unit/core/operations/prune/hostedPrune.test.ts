@@ -125,8 +125,8 @@ describe('scheduled backups on a platform', () => {
 
   it('are kept if the record of their pins cannot be read', async () => {
     for (const day of [5, 4, 3]) add(auto(day));
-    const platformRecord = { read: () => Promise.reject(new Error('unreadable')) };
-    Object.defineProperty(deps.backupFolder, 'platformRecord', { value: platformRecord });
+    const unreadable = { read: () => Promise.reject(new Error('unreadable')) };
+    Object.defineProperty(deps.backupFolder.records, 'platformBackups', { value: unreadable });
     await assert.rejects(prune(onPlatform(deps), context), /unreadable/);
     assert.equal(listed.length, 3);
   });

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import type { BackupFile, Manifest } from '../../../../../src/core/model/model';
 import type { BackupFolder } from '../../../../../src/core/ports';
-import type { MovedPlace, RunTimes } from '../../../../../src/core/ports/backupFolder';
+import type { MovedPlace, RunTimes } from '../../../../../src/core/ports/folderRecords';
 import type { Content } from './memoryAdapter';
 import type { Call } from './memoryCluster';
+import { mockRecords } from '../../../../support/mockRecords';
 
 export type MemoryBackup = BackupFile & Content;
 
@@ -32,17 +33,22 @@ export class MemoryFolder {
           stored.manifest = change(stored.manifest);
           return stored;
         }),
-      runTimes: {
-        read: () => Promise.resolve(this.times),
-        write: (_, times) => Promise.resolve(void (this.times = times)),
-      },
-      addMovedPlaces: (_, moves) => {
-        for (const { to, at } of moves) {
-          const id = to.replace('/', `/${host}/`);
-          this.moves.push({ from: id, to: id, at });
-        }
-        return Promise.resolve();
-      },
+      records: mockRecords({
+        runTimes: {
+          read: () => Promise.resolve(this.times),
+          write: (_, times) => Promise.resolve(void (this.times = times)),
+        },
+        movedPlaces: {
+          read: () => Promise.resolve(this.moves),
+          add: (_, moves) => {
+            for (const { to, at } of moves) {
+              const id = to.replace('/', `/${host}/`);
+              this.moves.push({ from: id, to: id, at });
+            }
+            return Promise.resolve();
+          },
+        },
+      }),
     };
     return port as BackupFolder;
   }

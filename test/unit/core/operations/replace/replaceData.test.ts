@@ -17,6 +17,7 @@ import type {
 import { restoreRecordSchema, type PlaceUser } from '../../../../../src/core/model/restoreRecord';
 import { assertFails, coreContext } from '../../mocks';
 import { MemoryCluster } from './memoryCluster';
+import { mockRecords } from '../../../../support/mockRecords';
 
 const A = 'volume/a';
 const B = 'volume/b';
@@ -56,7 +57,7 @@ describe('Replacing data', () => {
       hold: (users) => note('hold', users),
       release: (users) => note('release', users).then(() => new Map<string, string>()),
     };
-    const backupFolder = { list: () => Promise.resolve([]) };
+    const backupFolder = { list: () => Promise.resolve([]), records: mockRecords() };
     deps = { name: 'prod', adapter: { site }, backupFolder } as unknown as ClusterDependencies;
   });
 

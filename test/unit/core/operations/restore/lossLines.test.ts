@@ -3,6 +3,7 @@ import { QUIET_LOSSES } from '../../../../../src/core/model/lossCauses';
 import type { Manifest } from '../../../../../src/core/model/model';
 import { lossLines } from '../../../../../src/core/operations/restore/lossLines';
 import type { ClusterDependencies } from '../../../../../src/core/ports';
+import { mockRecords } from '../../../../support/mockRecords';
 
 describe('The plan for a backup that was made after a loss', () => {
   async function codesAfter(cause: string): Promise<string[]> {
@@ -18,7 +19,10 @@ describe('The plan for a backup that was made after a loss', () => {
     const lost = [{ id: 'folder/n/data', cause: 'unmounted' }];
     const deps = {
       definition: { capabilities: { folders: {} } },
-      backupFolder: { list: () => Promise.resolve([{ manifest: { inventory: { lost } } }]) },
+      backupFolder: {
+        list: () => Promise.resolve([{ manifest: { inventory: { lost } } }]),
+        records: mockRecords(),
+      },
     } as unknown as ClusterDependencies;
     const severities = async (id: string, accept: string[] = []) => {
       const changes = [{ id, kind: 'folder', name: id, action: 'update', chosen: true } as const];

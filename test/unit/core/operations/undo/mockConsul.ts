@@ -17,6 +17,7 @@ import type { ConsulClient } from '../../../../../src/systems/consul/api/client'
 import { createConsulUndoer } from '../../../../../src/systems/consul/restore/undoer';
 import type { HistoryCluster, Turns } from '../../../../support/random/undoHistory';
 import { coreContext, lettersFormat, lettersSystem } from '../../mocks';
+import { mockRecords } from '../../../../support/mockRecords';
 
 interface Step {
   Verb: string;
@@ -94,6 +95,8 @@ export class MockConsul implements HistoryCluster {
       },
     },
     backupFolder: {
+      records: mockRecords(),
+      lockHolder: () => Promise.resolve(undefined),
       assertWritable: () => Promise.resolve(),
       lock: () =>
         Promise.resolve({ signal: new AbortController().signal, release: () => Promise.resolve() }),

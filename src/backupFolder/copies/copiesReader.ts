@@ -8,20 +8,15 @@ import type { CopyListing } from '../../core/operations/copy/copyTypes';
 import type {
   CopyStore,
   Log,
-  BackupFolder,
+  BackupReader,
   BackupFolderProblem,
   StoredCopy,
 } from '../../core/ports';
-import { copyErrors } from './errors';
 import { listCopies } from './listCopies';
 import { withCopyTimeouts } from './timeouts';
 
-/** Presents a location of copies as a read-only backup folder, so that all code that reads backups can read copies. */
-export function openCopiesAsBackupFolder(
-  store: CopyStore,
-  address: string,
-  log: Log,
-): BackupFolder {
+/** Lists and reads the copies at a location like the backups of a backup folder. */
+export function copiesReader(store: CopyStore, address: string, log: Log): BackupReader {
   const { signal } = new AbortController();
   const limited = withCopyTimeouts(store, locationText(address));
   const files = new Map<string, StoredCopy>();
@@ -43,12 +38,6 @@ export function openCopiesAsBackupFolder(
     }
     return found.copies.map(({ backup }) => backup);
   };
-  // eslint-disable-next-line @typescript-eslint/require-await -- what it throws has to reject
-  const rejectReadOnly = async (): Promise<never> => {
-    throw copyErrors.readOnly({
-      message: `${address} contains copies, which can't be changed directly.`,
-    });
-  };
   return {
     location: address,
     list,
@@ -57,10 +46,6 @@ export function openCopiesAsBackupFolder(
       problems.filter(
         ({ path }) => cluster === undefined || basename(dirname(locationText(path))) === cluster,
       ),
-    vanished: () => Promise.resolve([]),
-    expect: rejectReadOnly,
-    acknowledge: rejectReadOnly,
-    acknowledged: () => Promise.resolve([]),
     get: async (id) => (await list()).find(({ manifest }) => manifest.id === id),
     async read({ manifest }) {
       if (!files.has(manifest.id)) await list(manifest.cluster);
@@ -70,18 +55,6 @@ export function openCopiesAsBackupFolder(
         message: `There is no backup ${manifest.id} at ${address}.`,
       });
     },
-    create: rejectReadOnly,
-    update: rejectReadOnly,
-    remove: rejectReadOnly,
-    lock: rejectReadOnly,
-    assertWritable: rejectReadOnly,
-    readLastScheduled: () => Promise.resolve(undefined),
-    writeLastScheduled: rejectReadOnly,
-    findUnmanagedFiles: () => Promise.resolve([]),
-    waitingFiles: () => Promise.resolve([]),
-    importFile: rejectReadOnly,
-    cleanUp: () => Promise.resolve([]),
-    watch: () => ({ dispose: () => undefined }),
   };
 }
 
