@@ -46,7 +46,11 @@ describe('The commands of the README and of the pages to copy from', () => {
 });
 
 describe('The blocks of commands in the manual', () => {
-  const pages = ['README.md', ...globSync('docs/**/*.md', { cwd: repositoryRoot, posix: true })];
+  const pages = [
+    'README.md',
+    'CHANGELOG.md',
+    ...globSync('docs/**/*.md', { cwd: repositoryRoot, posix: true }),
+  ];
 
   it('are each run by a test, or listed with a reason', () => {
     const blocks = groupsOf(allTests(), /printedBlock\(\s*'(.+?)',\s*['"](.+?)['"][,)]/g);

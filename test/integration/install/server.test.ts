@@ -111,7 +111,7 @@ describe('The program on a server, with the documented commands', function () {
       cluster-backup agent --no-listen > agent.log 2>&1 & first=$!
       sleep 2
       systemctl() { echo "$@"; kill $first; wait $first || test $? -eq 130; cluster-backup agent --once; }
-      ${printedBlock('docs/upgrade.md', 'Install the new version')}`;
+      ${printedBlock('CHANGELOG.md', 'Upgrade')}`;
     assert.match(await sh(script), /^restart cluster-backup-agent$/m);
     const log = await readFile(join(folder.path, 'agent.log'), 'utf8');
     assert.doesNotMatch(log, /Cannot find|programGone/);
