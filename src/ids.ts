@@ -36,7 +36,6 @@ export const commands = {
   showState: 'clusterBackup.cluster.showState',
   editPolicy: 'clusterBackup.policy.edit',
   setUpSchedules: 'clusterBackup.schedules.setUp',
-  startSchedules: 'clusterBackup.schedules.start',
   createBackup: 'clusterBackup.backup.create',
   backUpWithOptions: 'clusterBackup.backup.createWithOptions',
   restoreItem: 'clusterBackup.item.restore',
@@ -46,7 +45,6 @@ export const commands = {
   openItem: 'clusterBackup.item.open',
   compareDefinition: 'clusterBackup.definition.compare',
   openBackup: 'clusterBackup.backup.open',
-  lookInside: 'clusterBackup.backup.lookInside',
   compareBackup: 'clusterBackup.backup.compare',
   openAtTime: 'clusterBackup.cluster.openAtTime',
   closeAtTime: 'clusterBackup.cluster.closeAtTime',
@@ -101,18 +99,6 @@ export const paletteAliases = {
   'clusterBackup.open': commands.openFile,
 } as const;
 
-/** Old command IDs that keep working, and the commands that they now run. No menu shows them. */
-export const aliases = {
-  'clusterBackup.retention.edit': commands.editPolicy,
-  'clusterBackup.hosted.open': commands.openBackup,
-  'clusterBackup.hosted.restore': commands.restoreBackup,
-  'clusterBackup.hosted.planRestore': commands.planRestore,
-  'clusterBackup.hosted.delete': commands.deleteBackup,
-  'clusterBackup.verify': commands.verifyBackup,
-  'clusterBackup.repair': commands.showProtection,
-  'clusterBackup.manage': commands.showProtection,
-} as const;
-
 export type CommandId = (typeof commands)[keyof typeof commands];
 
 export const views = {
@@ -128,13 +114,11 @@ export const views = {
 export const pageTypes = {
   sheet: 'clusterBackup.sheet',
   cluster: 'clusterBackup.cluster',
-  /** Only VS Code opens it, for a tab of an earlier version. */
-  policy: 'clusterBackup.policy',
   history: 'clusterBackup.history',
   plan: 'clusterBackup.restorePlan',
 } as const;
 
-/** The view type that opens a backup of any format. The name is released. */
+/** The view type that opens a backup of any format. Users' settings name it. */
 export const backupEditor = 'clusterBackup.raftState';
 
 /** The read-only tools for the editor's assistant. */

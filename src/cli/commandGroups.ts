@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { WithCli } from './cli';
 
 /** Returns the function that adds a command to its parent, with its arguments, options and action. */
-export type LoadCommand = () => Promise<(parent: Command, withCli: WithCli) => void>;
+type LoadCommand = () => Promise<(parent: Command, withCli: WithCli) => void>;
 
 interface ListedCommand {
   /** The command's line in the help of its parent. */
@@ -94,7 +94,7 @@ export const COMMAND_GROUPS: CommandGroups = {
   },
 };
 
-/** The subcommands of `manage`. Each also works without `manage`, as it was released. */
+/** The subcommands of `manage`. */
 export const MANAGE_GROUPS: CommandGroups = {
   Backups: {
     pin: {
@@ -177,58 +177,6 @@ export const MANAGE_GROUPS: CommandGroups = {
       summary: 'print a script for completion in a shell',
       load: async () => (await import('./commands/manage/completion')).completionCommand,
     },
-  },
-};
-
-/** The released commands that others have absorbed. They work as before, and no help lists them. */
-export const OLD_COMMANDS: Readonly<Record<string, { now: string; load: LoadCommand }>> = {
-  create: {
-    now: 'backup',
-    load: async () => (await import('./commands/backup/backup')).createCommand,
-  },
-  clusters: {
-    now: 'status',
-    load: async () => (await import('./commands/status/clusters')).clustersCommand,
-  },
-  doctor: {
-    now: 'status --deep',
-    load: async () => (await import('./commands/status/doctor')).doctorCommand,
-  },
-  resume: {
-    now: 'repair',
-    load: async () => (await import('./commands/repair/resume')).resumeCommand,
-  },
-  refill: {
-    now: 'repair --refill',
-    load: async () => (await import('./commands/repair/refill')).refillCommand,
-  },
-  acknowledge: {
-    now: 'repair --acknowledge',
-    load: async () => (await import('./commands/repair/acknowledge')).acknowledgeCommand,
-  },
-  recover: {
-    now: 'repair --step ID',
-    load: async () => (await import('./commands/repair/recover')).recoverCommand,
-  },
-  inspect: {
-    now: 'show --contents',
-    load: async () => (await import('./commands/show/inspect')).inspectCommand,
-  },
-  contents: {
-    now: 'ls CLUSTER --live',
-    load: async () => (await import('./commands/ls/contents')).contentsCommand,
-  },
-  compare: {
-    now: 'diff BACKUP --only PATH',
-    load: async () => (await import('./commands/diff/compare')).compareCommand,
-  },
-  rehearse: {
-    now: 'verify --restore',
-    load: async () => (await import('./commands/verify/rehearse')).rehearseCommand,
-  },
-  hosted: {
-    now: 'list CLUSTER --platform',
-    load: async () => (await import('./commands/hosted')).hostedCommand,
   },
 };
 

@@ -1,6 +1,6 @@
 import { type Command, Help, type HelpConfiguration, type Option } from 'commander';
 import { EXIT } from './cliErrors';
-import { COMMAND_GROUPS, OLD_COMMANDS } from './commandGroups';
+import { COMMAND_GROUPS } from './commandGroups';
 import { fullName } from './commandNames';
 
 const PROGRAM_FOOTER = `Name a backup by its ID, as ./FILE, or by its cluster for the newest restorable.
@@ -10,12 +10,13 @@ Options: --server, --config, --json, --quiet, --verbose, --version, --help`;
 const RARE_OPTIONS: Readonly<Record<string, string>> = {
   '': '--private-key --cluster --group --keys-file --keys-env --answer --accept --new-backup-folder',
   backup: '--part --no-part --on --new-passphrase --new-cluster',
-  restore: '--platform --no-safety-backup --check-token-env --rename --patch --secret --secret-env',
+  restore:
+    '--platform --no-safety-backup --check-token-env --rename --kustomize --secret --secret-env',
   verify: '--dry-run --yes --remove',
   list: '--state --wide',
   show: '--platform --format --kvdetails --kvdepth --kvfilter',
   repair:
-    '--timeout --no-safety-backup --patch --secret --secret-env --passphrase-env --all --always --undo --answer-env',
+    '--timeout --no-safety-backup --kustomize --secret --secret-env --passphrase-env --all --always --report-again --answer-env',
   undo: '--no-safety-backup',
   prune: '--schedule --without-schedules --manual-count --max-backups',
 };
@@ -28,13 +29,9 @@ export const HELP: HelpConfiguration = {
     command.parent === null ? programHelp(command, help) : commandHelp(command, help),
 };
 
-/** Leaves out the old names, and `help`. */
+/** Leaves out `help`. */
 function visibleCommands(parent: Command): Command[] {
-  const isListed = (name: string) =>
-    parent.parent === null
-      ? Object.values(COMMAND_GROUPS).some((group) => name in group)
-      : name !== 'help';
-  return new Help().visibleCommands(parent).filter((command) => isListed(command.name()));
+  return new Help().visibleCommands(parent).filter((command) => command.name() !== 'help');
 }
 
 function programHelp(program: Command, help: Help): string {
@@ -53,10 +50,8 @@ function programHelp(program: Command, help: Help): string {
 
 function commandHelp(command: Command, help: Help): string {
   const name = fullName(command);
-  const now = OLD_COMMANDS[name.split(' ')[0] ?? '']?.now;
-  const note = now === undefined ? '' : `\nThis is an old name. See "cluster-backup ${now}".\n`;
   if (command.optsWithGlobals<{ verbose?: boolean }>().verbose === true)
-    return Help.prototype.formatHelp.call(help, command, help) + note;
+    return Help.prototype.formatHelp.call(help, command, help);
   const options = command.options.filter(({ hidden }) => !hidden);
   const rare = options.filter((option) => isRare(name, option));
   const common = options.filter((option) => !rare.includes(option));
@@ -70,7 +65,7 @@ function commandHelp(command: Command, help: Help): string {
   const flags = [...rare.map(({ long }) => long), '--server', '--config', '--json', '--quiet'];
   const more = `More options (explained by --help --verbose): ${flags.join(', ')}`;
   const text = Help.prototype.formatHelp.call(short, command, short);
-  return `${text}\n${help.boxWrap(more, help.helpWidth ?? 80)}\n${note}`;
+  return `${text}\n${help.boxWrap(more, help.helpWidth ?? 80)}\n`;
 }
 
 function isRare(name: string, { long = '' }: Option): boolean {

@@ -2,7 +2,6 @@ import { isatty } from 'node:tty';
 import { toErrorInfo } from '../core/errors';
 import { EXIT } from './cliErrors';
 import { exitProcess, forceExit, HANDLED_SIGNALS, unlessAbandoned } from './exit';
-import { followUpdate } from './followUpdate';
 import { runCli } from './runCli';
 import { createServices, type HangUpHandler } from './services';
 import { flushStream, processTerminal } from './terminal/terminal';
@@ -42,10 +41,7 @@ for (const signal of HANDLED_SIGNALS) {
 }
 
 const argv = process.argv.slice(2);
-const command = followUpdate(argv, terminal.env)
-  // `status` reports schedules that stay on an earlier release.
-  .catch(() => undefined)
-  .then(() => runCli(argv, terminal, createServices(terminal, hangUp), controller.signal));
+const command = runCli(argv, terminal, createServices(terminal, hangUp), controller.signal);
 void unlessAbandoned(command)
   .catch((error: unknown) => {
     const { message, next } = toErrorInfo(error);

@@ -3,14 +3,8 @@ import { Command } from 'commander';
 import { VERSION } from '../core/version';
 import { serverListFile } from '../host/environment/userFolders';
 import { type Cli, type GlobalOptions, type WithCli, withConfigWarnings } from './cli';
-import {
-  COMMAND_GROUPS,
-  type CommandGroups,
-  type LoadCommand,
-  MANAGE_GROUPS,
-  OLD_COMMANDS,
-} from './commandGroups';
-import { fullName, taskOf } from './commandNames';
+import { COMMAND_GROUPS, type CommandGroups, MANAGE_GROUPS } from './commandGroups';
+import { fullName } from './commandNames';
 import { HELP } from './help';
 import { addAtOptions, backupArgumentCount } from './options/atOption';
 import { COMMANDS_WITH_ADVICE } from './terminal/renderAdvice';
@@ -60,7 +54,7 @@ export async function createProgram(
     async (...params) => {
       const command = params.at(-1) as Command;
       const cli = withConfigWarnings(hooks.cli(command.optsWithGlobals()));
-      if (COMMANDS_WITH_ADVICE.includes(taskOf(command))) {
+      if (COMMANDS_WITH_ADVICE.includes(command.name())) {
         cli.out.repeatInAdvice(command.optsWithGlobals());
       }
       const name = fullName(command);
@@ -78,7 +72,7 @@ export async function createProgram(
           if (name === 'agent') return followStoredSecrets(here, () => runAction(here));
           await loadStoredSecrets(here);
         }
-        if (['status', 'doctor', 'agent start'].includes(name))
+        if (['status', 'agent start'].includes(name))
           await (await import('./misreadPassphrases')).warnOfMisreadPassphrases(here);
         await runAction(here);
       };
@@ -107,9 +101,7 @@ async function addCommands(
   withCli: WithCli,
   argv?: readonly string[],
 ): Promise<void> {
-  // The hidden command `complete` is added together with `completion`.
-  const words = argv?.map((word) => (word === 'complete' ? 'completion' : word));
-  const isNamed = (name: string) => words === undefined || words.includes(name);
+  const isNamed = (name: string) => argv?.includes(name) ?? true;
   const addGroups = async (parent: Command, groups: CommandGroups) => {
     for (const [task, commands] of Object.entries(groups)) {
       parent.commandsGroup(`${task}:`).helpCommand(true);
@@ -122,15 +114,8 @@ async function addCommands(
     }
   };
   await addGroups(program, COMMAND_GROUPS);
-  const hidden: Record<string, { load: LoadCommand }>[] = [
-    OLD_COMMANDS,
-    ...Object.values(MANAGE_GROUPS),
-  ];
-  for (const commands of hidden) {
-    for (const [name, { load }] of Object.entries(commands)) {
-      if (isNamed(name)) (await load())(program, withCli);
-    }
-  }
+  if (isNamed('complete'))
+    (await import('./commands/manage/completion')).completeCommand(program, withCli);
 }
 
 /** The examples that are shown below each command's help. */

@@ -1,19 +1,21 @@
 import type { Command, CommanderError } from 'commander';
 import { closestName, didYouMean } from '../text/closestName';
 import { cliErrors } from './cliErrors';
-import { COMMAND_GROUPS, MANAGE_GROUPS, OLD_COMMANDS } from './commandGroups';
+import { COMMAND_GROUPS, MANAGE_GROUPS } from './commandGroups';
 import { fullName } from './commandNames';
 
 /** The words that people know from other tools, by the command that does this. */
 const TRIED_WORDS: Readonly<Record<string, string>> = {
-  backup: 'snapshot save',
+  backup: 'create snapshot save',
   status: 'health',
+  'status --deep': 'doctor',
+  diff: 'compare',
   restore: 'rollback',
   undo: 'revert',
   verify: 'check validate',
-  'verify --restore': 'test drill',
+  'verify --restore': 'test drill rehearse',
   list: 'snapshots backups',
-  show: 'info describe',
+  show: 'info describe inspect',
   cat: 'get',
   find: 'search grep',
   history: 'log',
@@ -21,7 +23,7 @@ const TRIED_WORDS: Readonly<Record<string, string>> = {
   agent: 'daemon',
   'agent start': 'schedule',
   prune: 'forget',
-  repair: 'fix',
+  repair: 'fix recover resume',
   'manage delete': 'rm',
   'manage activities': 'logs',
   'manage passphrase': 'encrypt',
@@ -90,7 +92,6 @@ function meantCommand(parent: Command, word: string): string | undefined {
   if (parent.parent === null || ['manage', 'backup'].includes(parent.name())) {
     for (const name of namesIn(COMMAND_GROUPS)) add(name, name);
     for (const name of namesIn(MANAGE_GROUPS)) add(name, `manage ${name}`);
-    for (const [name, { now }] of Object.entries(OLD_COMMANDS)) add(name, now);
     for (const [form, words] of Object.entries(TRIED_WORDS))
       for (const name of words.split(' ')) add(name, form);
   }

@@ -27,7 +27,7 @@ export interface ErrorInfo extends NextStep {
   message: string;
   /** The message without the cluster and its address, for a single line that would cut off the cause. */
   brief?: string;
-  /** The action that the error's table declares. Read it with `fixForError`, because earlier releases send none. */
+  /** The action that the error's table declares. */
   fix?: ErrorFix | undefined;
   /** For the log channel only: causes, stacks, raw replies (masked). */
   detail?: string;

@@ -3,7 +3,6 @@ import { dirname, join } from 'node:path';
 import { configErrors } from '../core/config/configErrors';
 import { previousValuesText, previousValuesVariable } from '../core/config/secrets';
 import type { Environment } from '../core/util/environment';
-import { findEarlierFiles, isLoadedByScheduler } from '../host/environment/earlierSecretFiles';
 import { readSecretStore, type SecretStore, setVariable } from '../host/environment/secretStore';
 import { storedSecretsFile } from '../host/environment/userFolders';
 import { jsonRecordText, writePrivateFile } from '../host/fs/jsonRecord';
@@ -77,28 +76,12 @@ async function changeStore(
 ): Promise<void> {
   const file = storedSecretsFile(userConfigFile);
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  // Earlier releases take the same lock.
   const lock = await acquireOwnerFile(join(dirname(file), 'secrets.lock'), file);
   try {
     const { store } = await readSecretStore(userConfigFile);
-    const before = { ...store.variables };
     await change(store);
     await writePrivateFile(file, jsonRecordText(store, 2));
-    const changed = Object.entries(store.variables).filter(([name, text]) => before[name] !== text);
-    if (changed.length > 0) await passToEarlierSchedules(userConfigFile, changed);
   } finally {
     await lock.release();
-  }
-}
-
-/** A schedule that an earlier release has installed may still run that release, or run as a user without this store. */
-async function passToEarlierSchedules(userConfigFile: string, changed: [string, string][]) {
-  for (const file of await findEarlierFiles(userConfigFile)) {
-    if (!(await isLoadedByScheduler(file))) continue;
-    const prefix = file.scheduler === 'cron' ? 'export ' : '';
-    const lines = changed.map(
-      ([name, value]) => `${prefix}${name}="${value.replace(/["\\$`]/g, '\\$&')}"\n`,
-    );
-    await writePrivateFile(file.path, file.text.replace(/[^\n]$/, '$&\n') + lines.join(''));
   }
 }

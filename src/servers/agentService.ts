@@ -7,7 +7,7 @@ import { systemdUnitFile } from '../host/environment/schedulerFiles';
 export const isUserService = (): boolean => process.getuid?.() !== 0;
 
 /**
- * A service reads its program and secrets only when it starts. A restart would cancel its work, so another process
+ * A service reads its program only when it starts. A restart would cancel its work, so another process
  * waits for the end of that.
  *
  * @param command starts the command line

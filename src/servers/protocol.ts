@@ -29,7 +29,7 @@ export const serverClustersSchema = z
   .array(z.object({ name: shortText, system: shortText, locations: z.array(shortText).max(100) }))
   .max(10_000);
 
-/** Earlier versions send neither. */
+/** Also stored in the list of servers, whose entries may lack both. */
 export const serverIdentitySchema = z.object({
   /** As in the manifests of its backups. */
   machine: machineIdentitySchema.optional(),

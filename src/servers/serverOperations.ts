@@ -4,7 +4,6 @@ import type { StartedSchedules } from '../core/schedule/scheduleTest';
 import type { Operations } from '../runtime/operations';
 import { readPreviousSecrets } from '../runtime/secrets/environmentSecret';
 import { storeAgentSecrets } from './agentSecrets';
-import { restartServiceWhenIdle } from './agentService';
 import type { LastingWork } from './lastingWork';
 import type { SecretHandles } from './secretHandles';
 import type { Environment } from '../core/util/environment';
@@ -61,7 +60,6 @@ export function createServerOperations({
           }),
         };
       });
-      restartServiceWhenIdle([process.execPath, ...process.argv.slice(1, 2)]);
     },
 
     /**

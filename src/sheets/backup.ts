@@ -35,7 +35,7 @@ import { FACT, indexTitle, type Position, unpackedFact } from '../core/model/bac
 /** The decision of a cluster's policy about a backup. Part of the `--json` output. */
 export interface PolicyFacts {
   keep: boolean;
-  /** `RetentionDecision.keptBy`, under its released name. */
+  /** `RetentionDecision.keptBy`, under its documented name. */
   holds: readonly string[];
   why: string;
   checkOverdue: boolean;
@@ -204,7 +204,7 @@ export function retentionFacts(
   ];
 }
 
-/** Shown in the tooltip, on the page, and by `show` and `inspect`; with `row` also in the tree and in picks. */
+/** Shown in the tooltip, on the page, and by `show`; with `row` also in the tree and in picks. */
 export function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
   const { time = utcTimeText, policy = {}, changes } = context;
   const { manifest } = backup;

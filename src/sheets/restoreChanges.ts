@@ -188,9 +188,7 @@ export function changeReasonText({
 
 /** If only the content differs, the reason says all. */
 export function listedDifferences({ differences = [] }: Change): string[] {
-  if (differences.join() === CONTENT_DIFFERENCE) return [];
-  // The JSON of a plan keeps its released wording.
-  return differences.map((line) => line.replace(/(?<=^| )1 bytes now/, '1 byte now'));
+  return differences.join() === CONTENT_DIFFERENCE ? [] : differences;
 }
 
 const MAX_DIFFERENCES = 10;

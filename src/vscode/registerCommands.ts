@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { aliases, backupEditor, type CommandId, commands, paletteAliases } from '../ids';
+import { backupEditor, type CommandId, commands, paletteAliases } from '../ids';
 import { toErrorInfo } from '../core/errors';
 import { THIS_MACHINE } from '../runtime/cluster/clusterEntry';
 import { pathOnDisk } from './documents/pathOnDisk';
@@ -89,9 +89,6 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.removeRecipient]: settingCommand('recipient'),
   [commands.setUpSchedules]: clusterCommand(async (s, a) =>
     (await import('./schedules/setUpSchedules')).setUpSchedules(s, a),
-  ),
-  [commands.startSchedules]: clusterCommand(async (s, a) =>
-    (await loadManageCluster()).startSchedules(s, a),
   ),
   [commands.openConfig]: async (s, argument) =>
     (await loadManageCluster()).openConfig(
@@ -185,9 +182,6 @@ const HANDLERS: Record<CommandId, Handler> = {
   ),
   [commands.openBackup]: clusterCommand(async (s, a) =>
     (await import('./contents/openBackup')).openBackup(s, a),
-  ),
-  [commands.lookInside]: clusterCommand(async (s, a) =>
-    (await import('./contents/browseContents')).browseContents(s, a),
   ),
   [commands.compareBackup]: async (s, a, selected) => {
     const [first = a, second] = (selected as ClusterArgument[]).filter(
@@ -327,7 +321,7 @@ const ALLOWED_UNTRUSTED = new Set<CommandId>([
 export function registerCommands(services: Services): vscode.Disposable {
   prepareSecrets(services);
   const ownIds = Object.values(commands).map((id) => [id, id] as const);
-  const allIds = [...ownIds, ...Object.entries({ ...aliases, ...paletteAliases })];
+  const allIds = [...ownIds, ...Object.entries(paletteAliases)];
   const registrations = allIds.map(([id, target]) => {
     const handler = HANDLERS[target];
     return vscode.commands.registerCommand(id, (argument: unknown, selected: unknown) =>

@@ -42,9 +42,3 @@ export const networkEnvironment = (): NodeJS.ProcessEnv => ({
   ...process.env,
   ...defined(editorProxyVariables()),
 });
-
-/** Turns on running schedules in the user settings. */
-export async function enableSchedules(): Promise<void> {
-  const { Global } = vscode.ConfigurationTarget;
-  await vscode.workspace.getConfiguration().update(settings.runSchedules, true, Global);
-}

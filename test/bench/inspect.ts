@@ -21,7 +21,7 @@ const GUNZIP_AND_HASH = `
     .on('data', (chunk) => hash.update(chunk))
     .on('end', () => hash.digest());`;
 
-/** Compares the commands `inspect` and `verify` with a process that only decompresses and hashes the snapshot. */
+/** Compares the commands `show --contents` and `verify` with a process that only decompresses and hashes the snapshot. */
 export async function bench(): Promise<BenchRow[]> {
   const snapshot = await benchSnapshot(await benchFolder(), BENCH_KEYS);
   const large = await benchSnapshot(await benchFolder(), LARGE_BENCH_KEYS);

@@ -41,8 +41,6 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/program.ts': ['consul', 'swarm'],
   'cli/commands/init/init.ts': ['consul', 'swarm'],
   'cli/commands/backup/backup.ts': ['consul', 'swarm', 'raft', 'stack'],
-  'cli/commands/diff/compare.ts': ['consul', 'swarm', 'dcos'],
-  'cli/commands/ls/contents.ts': ['consul'],
   'cli/commands/show/inspect.ts': ['consul'],
   'cli/options/restoreChoices.ts': ['stack', 'consul', 'etcd', 'nomad', 'docker'],
   // A command that takes a password.
@@ -60,7 +58,7 @@ const EXCEPTIONS: Record<string, string[]> = {
   'runtime/messages/fileMessages.ts': ['compose'],
   'vscode/contents/': ['compose'],
   'vscode/documents/': ['compose'],
-  // The released name of the backup folder: in paths, in the configuration and in the JSON of `doctor`.
+  // The released name of the backup folder: in paths, in the configuration and in the JSON of `status --deep`.
   'host/environment/': ['vault'],
   'runtime/storage/snapMigration.ts': ['vault'],
   'cli/agent/clusterTest.ts': ['vault'],
@@ -71,19 +69,6 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/doctor/checkBackupFolder.ts': ['vault'],
   'core/config/liftConfig.ts': ['vault'],
   'host/fs/errors.ts': ['vault'],
-  // The error codes of earlier releases, which did not send the fix with the error.
-  'core/earlierErrorFixes.ts': [
-    'consul',
-    'dcos',
-    'docker',
-    'etcd',
-    'hashicorp',
-    'nomad',
-    'swarm',
-    'ucp',
-    'upsun',
-    'vault',
-  ],
   // A released `kind` in the JSON of a plan.
   'core/model/changeTypes.ts': ['swarm'],
   // A released view type.
@@ -134,7 +119,7 @@ describe('Shared code', () => {
       'a Vault snapshot',
       'systems/vault/api',
     ];
-    const ofFolder = ["'vault.locked'", 'manifest.vault', "'--new-vault'"];
+    const ofFolder = ["'vault.locked'", 'manifest.vault'];
     assert.deepEqual(
       [...ofType, ...ofFolder].filter((code) => wordsOf(code).has('vault')),
       ofType,

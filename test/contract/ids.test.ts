@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PALETTE_CAPABILITIES } from '../../src/vscode/commands/paletteCapabilities';
-import { aliases, commands, contextKeys, paletteAliases, settings, views } from '../../src/ids';
+import { commands, contextKeys, paletteAliases, settings, views } from '../../src/ids';
 import { COMMAND_TYPES } from '../../src/core/fixAction';
 import { paletteTitle } from '../../src/vscode/ui/messages/fixButtons';
 import { editors } from '../../src/systems/formats';
@@ -48,10 +48,7 @@ function paletteTitles(text: string): string[] {
 describe('ids and package.json', () => {
   it('have the same commands', () => {
     const declared = contributes.commands.map((c) => c.command).sort();
-    assert.deepEqual(
-      declared,
-      [...Object.values(commands), ...Object.keys({ ...aliases, ...paletteAliases })].sort(),
-    );
+    assert.deepEqual(declared, [...Object.values(commands), ...Object.keys(paletteAliases)].sort());
   });
 
   it('have the same views, editors and settings', () => {
@@ -68,10 +65,7 @@ describe('ids and package.json', () => {
   });
 
   it('have only existing commands in menus', () => {
-    const known = new Set<string>([
-      ...Object.values(commands),
-      ...Object.keys({ ...aliases, ...paletteAliases }),
-    ]);
+    const known = new Set<string>([...Object.values(commands), ...Object.keys(paletteAliases)]);
     const used = Object.values(contributes.menus).flatMap((list) =>
       list.flatMap((m) => m.command ?? []),
     );
@@ -98,13 +92,8 @@ describe('ids and package.json', () => {
       l.filter((m) => !m.group?.startsWith('inline')),
     );
     const aliased = Object.values(paletteAliases);
-    // Open Backup, Show Log, Restore… and a setting do what these do.
-    const merged = [
-      commands.lookInside,
-      commands.showLog,
-      commands.planRestore,
-      commands.startSchedules,
-    ];
+    // Show Log and Restore… do what these do.
+    const merged = [commands.showLog, commands.planRestore];
     const reachable = [...shown, ...aliased, ...entries.map(({ command }) => command), ...merged];
     assert.deepEqual(
       Object.values(commands).filter((id) => !reachable.includes(id)),
@@ -130,14 +119,6 @@ describe('ids and package.json', () => {
       (named) => !titles.some((title) => title.startsWith(named)),
     );
     assert.deepEqual(missing, []);
-  });
-
-  it('show no old name in any menu', () => {
-    const menus = Object.values(contributes.menus).flat();
-    for (const old of Object.keys(aliases)) {
-      const whens = menus.filter(({ command }) => command === old).map(({ when }) => when);
-      assert.deepEqual(whens, ['false'], old);
-    }
   });
 
   it('use only known context keys in welcome views', () => {

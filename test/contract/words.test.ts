@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
-import { MANAGE_GROUPS, OLD_COMMANDS } from '../../src/cli/commandGroups';
+import { MANAGE_GROUPS } from '../../src/cli/commandGroups';
 import { COMMAND_TYPES, commandArguments, commandText } from '../../src/core/fixAction';
 
 const root = join(__dirname, '../../..');
@@ -144,8 +144,8 @@ describe('the texts for users', () => {
     assert.deepEqual(retiredIn(checked), []);
   });
 
-  it('name no hidden command', () => {
-    const names = [OLD_COMMANDS, ...Object.values(MANAGE_GROUPS)].flatMap(Object.keys).join('|');
+  it('name no subcommand without "manage"', () => {
+    const names = Object.values(MANAGE_GROUPS).flatMap(Object.keys).join('|');
     const calls = new RegExp(
       `(?<![\\w.-]|-n |namespace )(?:cluster-backup|programCall\\(\\)}) (${names})(?![\\w-])`,
       'g',
@@ -153,20 +153,13 @@ describe('the texts for users', () => {
     const advised = COMMAND_TYPES.map((type) =>
       commandText(commandArguments({ type, ids: [] } as never)),
     );
-    // Some other old names are also fields of the configuration, or words of other programs.
-    const quoted =
-      /`((doctor|rehearse|inspect|refill|acknowledge)\b|(create|resume|recover) (--|prod)|hosted \w)/g;
-    const found = (files: string[], ...patterns: RegExp[]) =>
-      files.flatMap((file) => {
-        const text = read(file).split('\n## Old names\n')[0] ?? '';
-        return patterns.flatMap((one) => text.match(one) ?? []).map((call) => `${file}: ${call}`);
-      });
+    const found = (file: string) =>
+      (read(file).match(calls) ?? []).map((call) => `${file}: ${call}`);
     const pages = ['README.md', ...filesIn('docs', '.md'), ...filesIn('media', '.md')];
     const code = ['package.nls.json', ...filesIn('src', '.ts'), ...filesIn('src', '.tsx')];
     const named = [
-      ...found(code, calls),
+      ...[...code, ...pages].flatMap(found),
       ...(advised.join('\n').match(calls) ?? []),
-      ...found(pages, calls, quoted),
     ];
     assert.deepEqual(named, []);
   });

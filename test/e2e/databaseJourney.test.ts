@@ -26,7 +26,10 @@ describe('A person who has lost a table @repeatable', function () {
     await at.configure({ encryption });
     // A spreadsheet takes this for a formula.
     await shop.sql('shop', "UPDATE customers SET column1 = replace(column1, 'Ada', '@Ada')");
-    await at.cli.run(['verify', await at.backUp('--label', 'tuesday'), '--restore'], WITHOUT_DOCKERD);
+    await at.cli.run(
+      ['verify', await at.backUp('--label', 'tuesday'), '--restore'],
+      WITHOUT_DOCKERD,
+    );
     await shop.sql('shop', 'DROP TABLE customers; DELETE FROM orders WHERE n > 10');
     await at.backUp('--label', 'today');
     const { host } = at.machine.engine;

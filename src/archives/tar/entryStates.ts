@@ -1,4 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
+import { counted, countText } from '../../text/figures';
 import { isExtraAttribute } from './extraAttributes';
 import { HoleCounter, mayBeSparse } from './holes';
 import type { TarEntry, TarEntryType } from './tarHeaders';
@@ -138,7 +139,7 @@ export function describeEntryDifferences(saved: EntryState, now: EntryState): st
   const sizes =
     saved.size === now.size
       ? 'other bytes of the same size'
-      : `${now.size} bytes now, ${saved.size} in the backup`;
+      : `${counted(now.size, 'byte')} now, ${countText(saved.size)} in the backup`;
   return [
     ...(isSame ? [] : [`content: ${sizes}`]),
     ...FIELDS.filter((field) => saved[field] !== now[field]),

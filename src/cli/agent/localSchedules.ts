@@ -8,21 +8,18 @@ import { installPackage } from './installation';
 import { removeJob, runsJobs } from './jobs/manageJobs';
 import { runTool } from './jobs/scheduler';
 import { readUnit, removeService } from './jobs/service';
-import { DEFAULT_LISTEN_ADDRESS } from './listenAddress';
 import { recordStop } from './recordStop';
 import { printStart, type StartChoices, startSchedules } from './startSchedules';
 
-export interface StartOptions extends Pick<StartChoices, 'replace' | 'listen'> {
+export interface StartOptions extends Pick<StartChoices, 'listen' | 'defaultListen'> {
   /** False if the caller has installed the program. */
   install?: boolean;
-  /** For `agent setup` and `init`: serves metrics. */
-  setup?: boolean;
 }
 
 /** `agent start`: lets this machine run the schedules. Their secrets come from the environment, or from a prompt. */
 export async function startLocalSchedules(
   cli: Cli,
-  { install = true, setup = false, ...choices }: StartOptions,
+  { install = true, ...choices }: StartOptions,
 ): Promise<StartedSchedules> {
   // Nothing is installed for a configuration that can't be read.
   await cli.configuration();
@@ -32,7 +29,6 @@ export async function startLocalSchedules(
     ...choices,
     isJob,
     launcher: launcherIn(homeFolder()),
-    ...(setup && { defaultListen: DEFAULT_LISTEN_ADDRESS }),
   });
   printStart(cli, 'This machine', started);
   if (!isJob) return started;

@@ -30,7 +30,7 @@ import type { RequiredSecret } from './units/requirements';
 export async function storeScheduleSecrets(
   cli: Cli,
   options: CronOptions,
-  replace: readonly string[],
+  replace: readonly string[] = [],
 ): Promise<void> {
   const { out, terminal } = cli;
   const { configFile } = await cli.services.folders();
@@ -83,7 +83,7 @@ async function changeCommand(cli: Cli, variable: string): Promise<string> {
   const [cluster] = clusters;
   const config = cluster === undefined ? '' : await configOption(cli, cluster);
   return encrypted === undefined
-    ? `cluster-backup agent start${config} --replace ${variable}`
+    ? `cluster-backup agent secrets ${variable}${config}`
     : `cluster-backup manage passphrase ${encrypted.name} --change${config}`;
 }
 

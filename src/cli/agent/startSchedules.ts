@@ -23,8 +23,6 @@ export const isAgentPod = (env: Environment, config: string): boolean =>
   !!env['KUBERNETES_SERVICE_HOST'] && config === CONTAINER.config;
 
 export interface StartChoices {
-  /** The variables whose stored value is replaced. */
-  replace?: string[];
   /** By default, a service keeps its address. */
   listen?: ListenAddress | false | undefined;
   /** The address of a new service. By default, it opens no port. */
@@ -45,7 +43,7 @@ export async function startSchedules(
   choices: StartChoices = {},
 ): Promise<StartedSchedules> {
   const { env } = cli.terminal;
-  const { launcher, isJob, replace = [] } = choices;
+  const { launcher, isJob } = choices;
   const config = await cli.configurationFile();
   if (isAgentPod(env, config))
     return { scheduler: 'Kubernetes', test: notKnownBecause('the running pod was not tested') };
@@ -60,7 +58,7 @@ export async function startSchedules(
     ...(await readLocalOptions(cli, { listen, user: isUserService() })),
     ...(launcher !== undefined && { program: [launcher] }),
   };
-  await storeScheduleSecrets(cli, options, replace);
+  await storeScheduleSecrets(cli, options);
   cli.context.progress({ phase: 'Testing the schedules, and starting what is due' });
   if (isJob && launcher !== undefined) {
     const variables = Object.fromEntries(publicVariables(options));

@@ -42,15 +42,9 @@ export function agentCommand(program: Command, withCli: WithCli): void {
   const givenListen = () =>
     agent.getOptionValueSource('listen') === 'cli' ? agent.opts<AgentChoices>().listen : undefined;
   agent
-    .command('setup', { hidden: true })
-    .description('print a script for "| sh" that asks for the secrets, and starts the schedules')
-    .action(withCli((cli) => printSetupScript(cli, givenListen())));
-  agent
     .command('start')
     .description('start the schedules, store their secrets, and test them')
-    .option('--replace <variables...>', 'replace the stored values of these secrets')
     .addOption(new Option('--no-install').hideHelp())
-    .addOption(new Option('--setup').hideHelp())
     .action(
       withCli<StartOptions>(async (cli, _, options) => {
         if (cli.terminal.laptop !== undefined) return startFromLaptop(cli);
@@ -61,8 +55,8 @@ export function agentCommand(program: Command, withCli: WithCli): void {
     );
   agent
     .command('secrets')
-    .description('store the missing secrets for a service that you have set up yourself')
-    .argument('[variables...]', 'also add or replace these variables')
+    .description('store the secrets that the schedules lack, or replace a stored secret')
+    .argument('[variables...]', 'add or replace these variables')
     .action(
       withCli(async (cli, args) => {
         const { storeScheduleSecrets } = await import('../agent/scheduleSecrets');
@@ -230,13 +224,6 @@ function unitCommand(agent: Command, withCli: WithCli): void {
         assertAllClustersValid(cli.out, await cli.configuration());
       }),
     );
-}
-
-async function printSetupScript(cli: Cli, listen: StartOptions['listen']): Promise<void> {
-  if (cli.terminal.laptop !== undefined) return startFromLaptop(cli);
-  const { setupScript } = await import('../agent/units/setupScript');
-  cli.out.raw(await setupScript(cli, listen));
-  assertAllClustersValid(cli.out, await cli.configuration());
 }
 
 async function startFromLaptop(cli: Cli): Promise<void> {

@@ -9,12 +9,9 @@ import {
 } from '../../core/model/model';
 import { earlierDownload } from '../../core/backups/platformBackups';
 import { isHostedByDefault } from '../../core/backups/hostedPolicy';
-import { collectPairs, collectValues } from '../options/restoreChoices';
 import type { Cli, WithCli } from '../cli';
-import { assertCanConfirm } from '../terminal/prompt';
 import {
   findHostedBackup,
-  findHostedInCluster,
   type FoundHosted,
   type GroupOptions,
   resolveHostedCluster,
@@ -25,15 +22,7 @@ import { backupDocument } from '../lookup/backupOutput';
 import { listStoredBackups } from '../lookup/allBackups';
 import { askPassphrase, type DecryptionOptions } from '../lookup/source';
 import { printNewBackup } from './backup/printNewBackup';
-import { confirmAndDeleteBackup } from './manage/delete';
-import {
-  findOnNamedPlatform,
-  GROUP_HELP,
-  type PlatformOptions,
-  stateOption,
-  withPlatformOptions,
-} from './onPlatform';
-import { restoreHostedBackup, type RestoreOptions } from './restore/runRestore';
+import { findOnNamedPlatform, type PlatformOptions, withPlatformOptions } from './onPlatform';
 import { loadKeptText } from '../lookup/policyFacts';
 import { BackupArgument } from '../options/atOption';
 import { programCall } from '../terminal/programCall';
@@ -44,97 +33,29 @@ interface ListOptions extends GroupOptions {
   wide?: boolean;
 }
 
-interface DownloadOptions extends GroupOptions {
+interface DownloadOptions extends PlatformOptions {
   label?: string;
   passphraseEnv?: string;
-}
-
-const DOWNLOAD_HELP = 'download a backup to the backup folder, if the platform allows it';
-const ID_HELP = 'ID, at least 6 characters of its start, or name of the backup; or GROUP/ID';
-
-/** Adds the released command for backups on a platform, which the other commands have absorbed. */
-export function hostedCommand(program: Command, withCli: WithCli): void {
-  const hosted = program
-    .command('hosted')
-    .description('list, restore, delete and download backups that are stored on the platform');
-  const command = (name: string, description: string) =>
-    hosted
-      .command(name, { hidden: name === 'fetch' })
-      .description(description)
-      .argument('<cluster>', 'name of a cluster of the configuration')
-      .option('--group <name>', GROUP_HELP);
-  const commandWithPlan = (name: string, description: string) =>
-    command(name, description)
-      .addArgument(new BackupArgument('<id>', ID_HELP))
-      .option('--dry-run', 'show the plan, then exit')
-      .option('--yes', 'do not ask for confirmation');
-
-  command('list', 'list the backups on the platform, newest first')
-    .option('--label <prefix>', 'only backups whose label or name starts with this text')
-    .addOption(stateOption())
-    .option('--wide', 'show all columns')
-    .action(withCli(printHostedBackups));
-  command('show', 'show the details of a backup')
-    .addArgument(new BackupArgument('<id>', ID_HELP))
-    .action(
-      withCli<GroupOptions>(async (cli, [name = '', text = ''], options) => {
-        await printHostedBackup(
-          cli,
-          await findHostedInCluster(cli, name, text, undefined, options),
-        );
-      }),
-    );
-  commandWithPlan('restore', 'restore a backup on the platform')
-    .option('--no-safety-backup', 'do not make a safety backup first')
-    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
-    .option('--accept <code>', 'continue despite this blocker; repeatable', collectValues)
-    .action(
-      withCli<GroupOptions & RestoreOptions>(async (cli, [name = '', text = ''], options) => {
-        if (!options.dryRun) assertCanConfirm(cli, options.yes, 'A restore');
-        await restoreHostedBackup(
-          cli,
-          await findHostedInCluster(cli, name, text, 'restore', options),
-          options,
-        );
-      }),
-    );
-  commandWithPlan('delete', 'permanently delete a backup from the platform').action(
-    withCli<GroupOptions & RestoreOptions>(async (cli, [name = '', text = ''], options) => {
-      if (!options.dryRun) assertCanConfirm(cli, options.yes, 'Deleting a backup');
-      await confirmAndDeleteBackup(
-        cli,
-        await findHostedInCluster(cli, name, text, 'remove', options),
-        options,
-      );
-    }),
-  );
-  // "fetch" is the released name, which scripts use.
-  for (const name of ['download', 'fetch']) {
-    withDownloadOptions(
-      command(name, DOWNLOAD_HELP).addArgument(new BackupArgument('<id>', ID_HELP)),
-    ).action(
-      withCli<DownloadOptions>((cli, [cluster = '', text = ''], options) =>
-        downloadHostedBackup(cli, options, () =>
-          findHostedInCluster(cli, cluster, text, 'download', options),
-        ),
-      ),
-    );
-  }
 }
 
 export function downloadCommand(parent: Command, withCli: WithCli): void {
   const command = parent
     .command('download')
-    .description(DOWNLOAD_HELP)
+    .description('download a backup to the backup folder, if the platform allows it')
     .addArgument(
       new BackupArgument(
         '<backup>',
         'ID or name on the platform, or a cluster for its newest backup there',
       ),
+    )
+    .option('--label <label>', 'any text that describes the backup')
+    .option(
+      '--passphrase-env <name>',
+      'environment variable with the passphrase of the backup, if it differs from the one in the configuration',
     );
-  withPlatformOptions(withDownloadOptions(command)).action(
-    withCli<DownloadOptions & PlatformOptions>((cli, [text = ''], options) =>
-      downloadHostedBackup(cli, options, () => findDownload(cli, text, options)),
+  withPlatformOptions(command).action(
+    withCli<DownloadOptions>((cli, [text = ''], options) =>
+      downloadHostedBackup(cli, text, options),
     ),
   );
 }
@@ -153,20 +74,7 @@ async function findDownload(cli: Cli, text: string, options: PlatformOptions) {
   return { ...found, ...(await resolveHostedCluster(cli, found.config.name, {}, 'download')) };
 }
 
-function withDownloadOptions(command: Command): Command {
-  return command
-    .option('--label <label>', 'any text that describes the backup')
-    .option(
-      '--passphrase-env <name>',
-      'environment variable with the passphrase of the backup, if it differs from the one in the configuration',
-    );
-}
-
-export async function printHostedBackups(
-  cli: Cli,
-  [name = '']: readonly (string | undefined)[],
-  options: ListOptions,
-) {
+export async function printHostedBackups(cli: Cli, name: string, options: ListOptions) {
   const { out } = cli;
   const { label = '', group, state, wide } = options;
   const { cluster, capabilities } = await resolveHostedCluster(cli, name, options);
@@ -215,11 +123,7 @@ export async function printHostedBackup(cli: Cli, found: FoundHosted): Promise<v
   }
 }
 
-async function downloadHostedBackup(
-  cli: Cli,
-  options: DownloadOptions,
-  find: () => Promise<FoundHosted>,
-) {
+async function downloadHostedBackup(cli: Cli, text: string, options: DownloadOptions) {
   const { label, passphraseEnv: variable } = options;
   const problem = labelProblem(label ?? '');
   if (problem !== undefined) {
@@ -227,7 +131,7 @@ async function downloadHostedBackup(
   }
   const givenPassphrase =
     variable === undefined ? undefined : readSecretVariable(cli, variable, '--passphrase-env');
-  const found = await find();
+  const found = await findDownload(cli, text, options);
   const { config, hosted } = found;
   const backup = await download(cli, found, givenPassphrase, label);
   printNewBackup(cli, `Downloaded "${hosted.name}" to the backup folder`, backup);

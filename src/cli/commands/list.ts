@@ -25,7 +25,6 @@ import { type HostedList, listAllHostedBackups } from '../lookup/hostedBackups';
 import { loadPolicyFacts } from '../lookup/policyFacts';
 import {
   type Filter,
-  isAddress,
   isSelected,
   type ListOptions as Options,
   selectionOf,
@@ -57,12 +56,8 @@ export function listCommand(program: Command, withCli: WithCli): void {
     )
     .option('--copies <location>', 'list the copies at this location; needs no configuration')
     .action(
-      withCli<Options & { platform?: boolean }>((cli, [cluster], given) => {
-        if (given.platform) return printPlatform(cli, cluster, given);
-        // Earlier versions took the address with --at.
-        const { at, ...rest } = given;
-        const isOldForm = at !== undefined && given.copies === undefined && isAddress(cli, at);
-        const options: Options = isOldForm ? { ...rest, copies: at } : given;
+      withCli<Options & { platform?: boolean }>((cli, [cluster], options) => {
+        if (options.platform) return printPlatform(cli, cluster, options);
         return options.copies === undefined
           ? printBackups(cli, cluster, options)
           : printCopies(cli, parseLocationOption(cli, options.copies), cluster, options);
@@ -81,8 +76,7 @@ export function listCommand(program: Command, withCli: WithCli): void {
 }
 
 async function printPlatform(cli: Cli, name: string | undefined, options: Options): Promise<void> {
-  if (name !== undefined)
-    return (await import('./hosted')).printHostedBackups(cli, [name], options);
+  if (name !== undefined) return (await import('./hosted')).printHostedBackups(cli, name, options);
   throw cliErrors.usage({
     message: 'No cluster was named.',
     next: 'Name the cluster whose platform stores the backups.',

@@ -17,6 +17,6 @@ export async function replacePassphraseStep(cli: Cli, cluster: ClusterConfig) {
   if (!env[variable] || stored?.[variable] !== env[variable]) return undefined;
   const how = laptop
     ? `run "${setupCommand(laptop)}" in a terminal`
-    : `set ${variable}, and run "cluster-backup agent start${await configOption(cli, cluster)} --replace ${variable}"`;
+    : `set ${variable}, and run "cluster-backup agent secrets ${variable}${await configOption(cli, cluster)}"`;
   return `To correct the stored passphrase, ${how}.`;
 }

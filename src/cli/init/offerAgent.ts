@@ -2,6 +2,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { bucketIdOf, enteredKeys } from '../../core/copies/bucketKeys';
 import { locationsOf } from '../../core/copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { DEFAULT_LISTEN_ADDRESS } from '../agent/listenAddress';
 import type { Cli } from '../cli';
 import { EXIT } from '../cliErrors';
 import { typedSecretVariables } from '../secrets';
@@ -30,7 +31,7 @@ async function startAfterSetup(cli: Cli, clusters: readonly ClusterConfig[]): Pr
   for (const cluster of clusters) Object.assign(env, typedKeyVariables(cluster));
   const terminal = { ...cli.terminal, env };
   try {
-    await startLocalSchedules({ ...cli, terminal }, { setup: true });
+    await startLocalSchedules({ ...cli, terminal }, { defaultListen: DEFAULT_LISTEN_ADDRESS });
   } catch (error) {
     throwIfCancelled(context.signal);
     out.error(toErrorInfo(error));

@@ -33,7 +33,6 @@ export function terminalCaller(cli: Cli, file: string, canAsk = cli.interactive)
     },
     schedules: async () => ({
       userConfigFile: (await cli.services.folders()).configFile,
-      program: [process.execPath, ...process.argv.slice(1, 2)],
       isOnlyStore: true,
     }),
   };

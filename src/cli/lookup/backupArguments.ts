@@ -6,7 +6,7 @@ import { listText } from '../../text/figures';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { fullName, taskOf } from '../commandNames';
-import { backupArgumentCount, isHostedCommand, requiredArguments } from '../options/atOption';
+import { backupArgumentCount, requiredArguments } from '../options/atOption';
 import type { NamedCluster, UsedBackupDocument } from './chooseBackup';
 import { programCall } from '../terminal/programCall';
 
@@ -46,7 +46,7 @@ export async function argumentsWithIds(cli: Cli, command: Command): Promise<unkn
   const { platform, group } = command.opts<Options>();
   const use = {
     task: taskOf(command),
-    isOnPlatform: isHostedCommand(command) || platform === true,
+    isOnPlatform: platform === true,
     group,
     pathsOf,
   };
@@ -103,7 +103,7 @@ function pathsReadBy(
   const options = command.opts<Options>();
   const asFolder = (path: string) => (path.endsWith('/') ? path : `${path}/`);
   const name = taskOf(command);
-  if (['cat', 'ls', 'compare'].includes(name)) {
+  if (name === 'cat' || name === 'ls') {
     if (typeof second !== 'string' || second === '') return [];
     return [name === 'ls' || options.all || options.export ? asFolder(second) : second];
   }
@@ -120,7 +120,7 @@ async function placeNames(cli: Cli, command: Command): Promise<(string | NamedCl
   const name = taskOf(command);
   const isForMany =
     name !== 'cat' && ([all, due, copies, live].includes(true) || cluster !== undefined);
-  if (isForMany || remove !== undefined || isHostedCommand(command)) return command.args;
+  if (isForMany || remove !== undefined) return command.args;
   // A file needs no configuration. If the command needs one, it reports the error itself.
   const names = await clusterNames(cli).catch(() => new Set<string>());
   // In `diff`, a cluster on the second side is the cluster itself.
@@ -167,7 +167,6 @@ async function placeTimes(cli: Cli, command: Command): Promise<(string | NamedCl
     if (cluster === undefined) throw noClusterError(typed[0], names);
     const pairs = times.map((at) => ({ cluster, at }));
     planned.splice(first ?? 0, positions.length, ...pairs);
-    if (isHostedCommand(command)) planned.unshift(cluster);
   } else if (times.length === 1 || times.length === positions.length) {
     for (const [index, position] of positions.entries()) {
       planned[position] = { cluster: typed[position] ?? '', at: times[index] ?? times[0] ?? '' };

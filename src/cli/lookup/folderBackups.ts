@@ -163,7 +163,7 @@ export function selectBackup(
   text: string,
 ): ListedBackup | undefined {
   const id = text.replace(/^…/, '').toUpperCase();
-  // As `create` prints it.
+  // As `backup` prints it.
   const path = /[/\\]/.test(text) ? absolutePath(terminal, text) : undefined;
   const isPartOf = (whole: string) =>
     id.length >= MIN_PARTIAL_ID_LENGTH && (whole.startsWith(id) || whole.endsWith(id));

@@ -13,11 +13,6 @@ const MANY_BACKUPS: Readonly<Record<string, string[]>> = {
 /** The commands that were called with `--at`, and the names of the arguments that they require. */
 export const requiredArguments = new WeakMap<Command, string[]>();
 
-/** Whether a command belongs to `hosted`, where a cluster is followed by the ID of a backup. */
-export function isHostedCommand(command: Command): boolean {
-  return command.parent?.name() === 'hosted';
-}
-
 /** Returns how many backups a command takes. */
 export function backupArgumentCount(command: Command): number {
   const found = command.registeredArguments.filter(
@@ -32,10 +27,7 @@ export function addAtOptions(parent: Command): void {
     addAtOptions(command);
     const count = backupArgumentCount(command);
     if (count === 0) continue;
-    const instead = isHostedCommand(command)
-      ? 'leave out the ID'
-      : 'name the cluster instead of the backup';
-    const help = `use the newest backup at or before this time, e.g. "2 hours ago" or 2026-12-15T14:00; ${instead}`;
+    const help = `use the newest backup at or before this time, e.g. "2 hours ago" or 2026-12-15T14:00; name the cluster instead of the backup`;
     command.addOption(
       new Option('--at <time>', count === 1 ? help : `${help}; once for each backup`)
         .argParser((time, earlier: string[] | undefined) => [...(earlier ?? []), time])

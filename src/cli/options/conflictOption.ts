@@ -8,12 +8,8 @@ export interface Conflicts {
 }
 
 /** Creates the repeatable option that takes `POLICY` or `PATH=POLICY`. */
-export function conflictOption(
-  policies: readonly ConflictPolicy[],
-  help: string,
-  flag = '--conflict',
-): Option {
-  const option = new Option(`${flag} <[path=]policy>`, help);
+export function conflictOption(policies: readonly ConflictPolicy[], help: string): Option {
+  const option = new Option('--conflict <[path=]policy>', help);
   return option.argParser((text, earlier: Conflicts | undefined): Conflicts => {
     const previous = earlier ?? {};
     // Only the path may contain "=".

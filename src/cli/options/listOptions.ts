@@ -1,11 +1,7 @@
-import { existsSync } from 'node:fs';
 import type { StoredBackup } from '../../core/backups/backup';
-import { isRemote } from '../../core/copies/copyAddress';
 import { secondsBefore } from '../../core/backups/order';
-import { tryParse } from '../../core/util/catchErrors';
 import { defined } from '../../core/util/defined';
 import type { Cli } from '../cli';
-import { absolutePath } from '../terminal/terminal';
 import type { Period } from './timeOptions';
 
 export interface ListOptions {
@@ -72,13 +68,4 @@ export function isSelected(
   zone?: string,
 ): boolean {
   return filter(created, files[0].manifest.label, zone);
-}
-
-/** Whether the text of `list --at` is the address of copies, and not a time. */
-export function isAddress({ terminal }: Cli, text: string): boolean {
-  if (isRemote(text) || /^[.~]/.test(text)) return true;
-  // "nas:consul" is an address, "yesterday 14:00" is not.
-  if (/^[^\d].*:/.test(text) && !/ \d\d?:\d\d/.test(text)) return true;
-  if (/^\S*[/\\]/.test(text) && !/^\d/.test(text)) return true;
-  return tryParse(() => existsSync(absolutePath(terminal, text))) === true;
 }

@@ -1,4 +1,4 @@
-// Options name objects by the paths that `ls` prints. A final slash is optional, and `KIND:NAME` means `KIND/NAME`.
+// Options name objects by the paths that `ls` prints. A final slash is optional.
 import { InvalidArgumentError } from 'commander';
 import { type ItemSelector, parseSelector, type RestoreChoices } from '../../core/model/model';
 import { hasPath, hasTargetNode, isOnShare } from '../../core/model/changeGuards';
@@ -34,7 +34,7 @@ export function collectPaths(text: string, previous: ItemSelector[] = []): ItemS
 
 /** Parses the repeatable `--only` of a backup, which always takes all that is below a path. */
 export function collectScopes(text: string, previous: ItemSelector[] = []): ItemSelector[] {
-  const selector = parsePath(text.replace(/(?<=[^:/])\/$/, ''));
+  const selector = parsePath(text.replace(/(?<=[^/])\/$/, ''));
   if (selector?.name) return [...previous, selector];
   throw new InvalidArgumentError('Write a path such as namespace/shop.');
 }
@@ -45,7 +45,7 @@ export function idOfPath(text: string): string {
   return selector === undefined ? text : selectorPath(selector);
 }
 
-/** Returns a path with slashes, and without another word for its kind. */
+/** Returns a path without another word for its kind. */
 export function usualSpelling(text: string): string {
   const selector = parsePath(text);
   return selector === undefined ? text : pathOf(selector);

@@ -19,10 +19,9 @@ export interface ChoiceOptions {
   only?: ItemSelector[];
   except?: string[];
   conflict?: Conflicts;
-  conflictOf?: Conflicts;
   rename?: Pair[];
   into?: string;
-  patch?: string;
+  kustomize?: string;
   accept?: string[];
   answer?: Pair[];
 }
@@ -44,7 +43,6 @@ export function withChoiceOptions(command: Command): Command {
         'skip, replace or rename an object that exists and differs, or add the missing rows of a table; repeatable (default: skip, but replace for Consul, etcd, Nomad, exports and single files of a Docker volume)',
       ),
     )
-    .addOption(conflictOption(CONFLICT_POLICIES, '', '--conflict-of').hideHelp())
     .option(
       '--rename <path=name>',
       "new name of an object, or of a folder of Consul's keys; repeatable",
@@ -55,7 +53,7 @@ export function withChoiceOptions(command: Command): Command {
       'project, stack, namespace or container whose running server gets the selected databases or tables',
     )
     .option(
-      '--patch <file>',
+      '--kustomize <file>',
       'change the objects with the patches, images and replicas of this kustomization, if the cluster type supports it',
       parsePatchFile,
     )
@@ -78,9 +76,7 @@ export function givenAnswerFlags(options: ChoiceOptions): (AnswerFlag & { value:
 
 /** Converts the options to restore choices, omitting those that were not given. */
 export function toRestoreChoices(options: ChoiceOptions): RestoreChoices {
-  const { only, except, conflict, conflictOf, rename, patch, accept, answer } = options;
-  if (conflictOf?.all !== undefined)
-    throw cliErrors.usage({ message: '--conflict-of needs a path.', next: 'Use --conflict.' });
+  const { only, except, conflict, rename, kustomize, accept, answer } = options;
   const answers: Pair[] = [
     ...(answer ?? []),
     ...givenAnswerFlags(options).map((given): Pair => [given.answer, given.value]),
@@ -90,9 +86,9 @@ export function toRestoreChoices(options: ChoiceOptions): RestoreChoices {
     only,
     except,
     conflict: conflict?.all,
-    conflicts: (conflict?.byPath ?? conflictOf) && { ...conflictOf?.byPath, ...conflict?.byPath },
+    conflicts: conflict?.byPath,
     rename: rename && Object.fromEntries(rename.map(([path, name]) => [idOfPath(path), name])),
-    patch: patch === undefined ? undefined : { file: patch },
+    patch: kustomize === undefined ? undefined : { file: kustomize },
     accept,
     answers: answers.length === 0 ? undefined : Object.fromEntries(answers),
   });
@@ -161,7 +157,7 @@ function assertNoObjectChoices(
   if (objects.conflict === 'replace') delete objects.conflict;
   const [choice] = Object.keys(objects);
   if (choice !== undefined) {
-    const option = choice === 'conflicts' ? '--conflict' : `--${choice}`;
+    const option = { conflicts: '--conflict', patch: '--kustomize' }[choice] ?? `--${choice}`;
     throw cliErrors.usage({
       message: `This restore replaces the whole state of the cluster, so ${option} would have no effect.`,
       next: objects.only

@@ -10,7 +10,6 @@ import { badReplyError, parseReply, serverErrors } from '../../servers/errors';
 import { type LastContact, readLastContact, type Server } from '../../servers/serverList';
 import type { Cli } from '../cli';
 import { EXIT, exitCodeOf, cliErrors } from '../cliErrors';
-import { taskOf } from '../commandNames';
 import { clustersTable } from '../doctor/clusterReport';
 import type { CommandResult, Part } from './commandProtocol';
 import { type Connections, emptyServerError } from './connections';
@@ -174,7 +173,7 @@ async function askServer(
   } catch (cause) {
     connection.dispose();
     const { detail: _, ...error } = toErrorInfo(connections.withAdvice(cause, server));
-    const exit = taskOf(command) === 'backup' ? EXIT.failed : EXIT.incomplete;
+    const exit = command.name() === 'backup' ? EXIT.failed : EXIT.incomplete;
     return { server, exit, parts, error, contact };
   }
 }

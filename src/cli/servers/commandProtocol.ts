@@ -42,8 +42,6 @@ export interface CommandRequest {
   columns: number;
   hasWidth: boolean;
   hasColour: boolean;
-  /** Keeps an older server from adding its name to the commands in a result. */
-  printsData: boolean;
   /** `status` reports its rows, for one table of all machines. */
   sharesTable: boolean;
   print: (number: number, part: Part) => Promise<void>;

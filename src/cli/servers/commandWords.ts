@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { isRemote } from '../../core/copies/copyAddress';
-import { backupArgumentCount, isHostedCommand } from '../options/atOption';
+import { backupArgumentCount } from '../options/atOption';
 import type { Environment } from '../../core/util/environment';
 
 // What the words of a parsed command refer to. Options are listed by the names of their values.
 
-const FILE_OPTIONS = ['keysFile', 'patch', 'privateKey', 'secret'];
+const FILE_OPTIONS = ['keysFile', 'kustomize', 'privateKey', 'secret'];
 const FOLDER_OPTIONS = ['backupFolder', 'copies', 'from'];
 const VARIABLE_OPTIONS = ['answerEnv', 'checkTokenEnv', 'keysEnv', 'passphraseEnv', 'secretEnv'];
 
@@ -31,7 +31,7 @@ const isPath = (word: string) => /^([./~]|-$)|\\/.test(word);
 /** Returns the names and IDs that can select a machine. A cluster that the command changes comes first. */
 export function namingWords(command: Command): string[] {
   // Each command that is routed begins with a backup or a cluster.
-  const takesCluster = isHostedCommand(command) || backupArgumentCount(command) === 0;
+  const takesCluster = backupArgumentCount(command) === 0;
   return [
     ...optionValues(command, isToLocation(command) ? [] : ['to', 'cluster']),
     ...(takesCluster ? command.args.slice(0, 1) : []),

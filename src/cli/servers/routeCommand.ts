@@ -5,7 +5,7 @@ import { coreErrors, hasCode } from '../../core/errors';
 import { readServerList, type Server } from '../../servers/serverList';
 import type { Cli, GlobalOptions } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { fullName, taskOf } from '../commandNames';
+import { fullName } from '../commandNames';
 import { isFileInCurrentFolder } from '../lookup/source';
 import { runOnMachines } from './allMachines';
 import { namingWords, pathWords } from './commandWords';
@@ -17,7 +17,7 @@ import { hasOwnClusters } from './ownClusters';
 type RunHere = (cli: Cli) => Promise<void>;
 
 /** Without --server, these are about this machine. */
-const OWN_COMMANDS = /^(manage )?(init|agent|servers|completion|complete)\b/;
+const OWN_COMMANDS = /^(init|agent|complete|manage (servers|completion))\b/;
 
 /** Runs a command on the machine that it is about: this one, a server, or all. */
 export async function routeCommand(cli: Cli, command: Command, runHere: RunHere): Promise<void> {
@@ -53,7 +53,7 @@ async function runOnNamedServer(
   connections: Connections,
 ) {
   const name = fullName(command);
-  if (OWN_COMMANDS.test(name) && !['init', 'agent start', 'agent setup'].includes(name)) {
+  if (OWN_COMMANDS.test(name) && !['init', 'agent start'].includes(name)) {
     throw cliErrors.usage({
       message: `"${name}" can't be used with --server.`,
       next: `Remove --server. To start a server's schedules, run "cluster-backup --server ${text} agent start".`,
@@ -107,7 +107,7 @@ async function routeWithoutName(
   const name = fullName(command);
   // Scripts pass the IDs of `list --quiet` to other commands.
   const listsAll = name === 'list' && !(hasOwn && cli.out.options.quiet);
-  if (name === 'status' || listsAll || (taskOf(command) === 'backup' && isForAll)) {
+  if (name === 'status' || listsAll || (name === 'backup' && isForAll)) {
     const machines = { servers, runHere: hasOwn ? runHere : undefined, isAll: true };
     if (hasOwn || first !== undefined)
       await connections.during(() => runOnMachines(cli, command, connections, machines));
@@ -137,16 +137,8 @@ function runThere(cli: Cli, command: Command, server: Server, connections: Conne
     const connection = connections.to(server);
     if (name === 'export' && (only !== undefined || command.args.at(-1) !== '-'))
       return (await import('./download')).download(cli, command, connection);
-    const shown = name === 'agent setup' ? withoutStdout(cli) : cli;
-    cli.outcome.exit = (await runOnServer(shown, command, connection)).exit;
+    cli.outcome.exit = (await runOnServer(cli, command, connection)).exit;
   });
-}
-
-/** Out of habit, a user may add "| sh", which must get nothing from a server. */
-function withoutStdout(cli: Cli): Cli {
-  const { terminal } = cli;
-  const isTerminal = { ...terminal.isTerminal, stdout: terminal.isTerminal.stderr };
-  return { ...cli, terminal: { ...terminal, stdout: terminal.stderr, isTerminal } };
 }
 
 /** @throws `cli.usage` for a path that the user may have meant for this machine */

@@ -25,8 +25,7 @@ import { writeResult } from '../terminal/writeResult';
 import { serverOptionReminder } from './ownClusters';
 import { warnOfUnconfirmedCancel } from './unconfirmedCancel';
 
-const PRINT_DATA = ['cat', 'compare', 'diff', 'find', 'history', 'ls', 'sheet'];
-const STREAMS = [...PRINT_DATA, 'export', 'open-database'];
+const STREAMS = ['cat', 'diff', 'find', 'history', 'ls', 'sheet', 'export', 'open-database'];
 /** With these, a user looks for what a server had. */
 const AFTER_LOSS = ['status', 'list', 'restore'];
 /** These end with their connection, and are not worth waiting for another. */
@@ -100,7 +99,6 @@ export async function runOnServer(
     columns: terminal.columns(),
     hasWidth: terminal.hasWidth === true,
     hasColour: cli.out.colour,
-    printsData: PRINT_DATA.includes(command.name()),
     sharesTable,
     print,
     async prompt(question, signal) {

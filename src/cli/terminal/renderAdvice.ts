@@ -15,12 +15,9 @@ export interface GivenOptions {
 export const COMMANDS_WITH_ADVICE = [
   'restore',
   'undo',
-  'resume',
   'repair',
   'backup',
   'status',
-  'clusters',
-  'doctor',
   'find',
   'history',
   'init',

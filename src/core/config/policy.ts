@@ -55,16 +55,14 @@ export const policySchema = z
       })
       .optional()
       .describe(
-        'How long manual and safety backups are kept, also on a platform: a number such as 10, an age such as "2w", or "all". It is applied after each manual backup, and needs no agent. Default: as in "manualCount".',
+        'How long manual and safety backups are kept, also on a platform: a number such as 10, an age such as "2w", or "all". It is applied after each manual backup, and needs no agent. Imported files do not count. Default: all.',
       ),
-    manualCount: z
-      .number()
-      .int()
-      .min(0)
-      .optional()
-      .describe(
-        'Number of manual backups that a prune keeps, except on a platform. With "keepManual", it applies only to imported files. Complete backups, partial backups, safety backups and imported files are counted separately. Default: all.',
-      ),
+    manualCount: z.number().int().min(0).optional().meta({
+      description:
+        'Use "keepManual" instead. Number of manual backups that a prune keeps, except on a platform. With "keepManual", it applies only to imported files.',
+      // Stored configurations have it, and `keepManual` would delete other backups.
+      doNotSuggest: true,
+    }),
     maxBackups: z
       .number()
       .int()

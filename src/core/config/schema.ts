@@ -106,7 +106,13 @@ export const copiesSchema = z
                 'Replaces "downloadLimit" of the policy’s "verify" for this location. With "0", its copies are not verified.',
               ),
             keep: policySchema
-              .pick({ schedules: true, manualCount: true, maxBackups: true, timeZone: true })
+              .pick({
+                schedules: true,
+                keepManual: true,
+                manualCount: true,
+                maxBackups: true,
+                timeZone: true,
+              })
               .optional()
               .describe(
                 'How long copies are kept at this location. Backups younger than its shortest interval are also kept as in the backup folder. Default: as long as in the backup folder.',

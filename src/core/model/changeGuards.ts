@@ -1,7 +1,4 @@
-/*
- * Tells the kinds of `PlannedChange` apart, and reads the members that several kinds have. A plan may come from a
- * server of an earlier release, so these functions test only members that such a server sends too.
- */
+// Tells the kinds of `PlannedChange` apart, and reads the members that several kinds have.
 import type {
   EngineObjectChange,
   EnginePlaceChange,

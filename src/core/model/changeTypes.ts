@@ -1,8 +1,7 @@
 /*
  * The kinds of change that a plan can have. `PlannedChange` is their union, and `changeGuards.ts` tells them apart.
  *
- * `restore --json` prints these members, and servers of earlier releases send and receive them. So no member may be
- * renamed, and no member says which of these types a change has: `kind` is the kind of the object, such as `service`.
+ * `restore --json` prints these members. `kind` is the kind of the object, such as `service`, and not one of these types.
  */
 
 /**

@@ -310,9 +310,9 @@ export interface ContentsGroup {
   warning?: string;
 }
 
-/** Parses `kind:name`, or a path in a backup, `kind/name`. A path that ends with `/` is a folder. */
+/** Parses a path in a backup, `kind/name`. A path that ends with `/` is a folder. */
 export function parseSelector(text: string): ItemSelector | undefined {
-  const match = /^([a-z]+)[:/](.+)$/.exec(text);
+  const match = /^([a-z]+)\/(.+)$/.exec(text);
   return match?.[1] === undefined || match[2] === undefined
     ? undefined
     : { kind: match[1], name: match[2] };

@@ -14,7 +14,7 @@ export type Selectable = Pick<
 > &
   Partial<Pick<ResourceChange, 'path' | 'partOf'>>;
 
-/** The selector that names exactly this change: `service:web`, `volume:node1/data`. */
+/** The selector that names exactly this change: its kind, and the rest of its path. */
 export function selectorOf({ id, kind: ownKind, name, path }: Selectable) {
   const kind = path === undefined ? ownKind : id.slice(0, id.indexOf('/'));
   const exact = id.startsWith(`${kind}/`) ? id.slice(kind.length + 1) : name;
@@ -42,7 +42,7 @@ export function selectorMatches(selector: ItemSelector, change: Selectable): boo
   );
 }
 
-/** Returns `volume:node1/data` for `volume/node1/data`. */
+/** Splits an ID such as `volume/node1/data` into its kind and the rest. */
 export function selectorOfId(id: string): ItemSelector {
   const slash = id.indexOf('/');
   return { kind: id.slice(0, slash), name: id.slice(slash + 1) };

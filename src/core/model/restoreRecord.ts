@@ -8,7 +8,8 @@ export const choicesSchema = z.object({
   only: z.array(z.object({ kind: text, name: text })).optional(),
   isExact: z.boolean().optional(),
   added: texts.optional(),
-  except: texts.optional(),
+  /** Records of version 1.0 may have a path as `KIND:NAME`. */
+  except: z.array(text.overwrite((path) => path.replace(/^([a-z]+):/, '$1/'))).optional(),
   conflict: conflictPolicy.optional(),
   conflicts: z.record(text, conflictPolicy).optional(),
   rename: z.record(text, text).optional(),

@@ -13,7 +13,7 @@ export interface SnapshotFormat<Checker extends SnapshotChecker = SnapshotChecke
   title: string;
   /** This format is only a default. The real one is detected from the bytes. */
   byBytes?: boolean;
-  /** The format has keys that `inspect` can add up. */
+  /** The format has keys that `show --contents` can add up. */
   keyed?: boolean;
   /** @param inspect set if `describe` or `texts` will follow, so that the checker keeps the details they need */
   checker(inspect?: InspectOptions): Checker;
@@ -23,7 +23,7 @@ export interface SnapshotFormat<Checker extends SnapshotChecker = SnapshotChecke
   entryChecker?: (onEntry: (entry: StoredEntry) => void) => SnapshotChecker;
   /** The walker needs `settings`, for a temporary copy. So making or verifying a backup does not index it. */
   walksCopy?: true;
-  /** Turns what a checker has found into the page and the output of `inspect`. Default: the counts of its report. */
+  /** Turns what a checker has found into the page and the output of `show --contents`. Default: the counts of its report. */
   describe?(checker: Checker, read: ReadBackup): Description;
   /** Returns the documents that a checker has found, or undefined if it has none to show yet. */
   texts?(checker: Checker): BackupTexts | undefined;

@@ -42,7 +42,7 @@ export interface Description {
   notRestorable?: string | undefined;
   /** Ends the sentence "anyone who can read this file can read …". */
   exposes?: string;
-  /** Added to the JSON of `inspect`. Members may be added, never changed. */
+  /** Added to the JSON of `show --contents`. Members may be added, never changed. */
   document?: object;
   /** Exactly what the product's own tool prints, if enough could be read. With a hint, the page offers to copy the JSON. */
   vendor?: { text?: string; json?: string; copyHint?: string | undefined };

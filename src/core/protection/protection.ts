@@ -179,7 +179,7 @@ export function inventoryReasons(backup: RehearsedBackup, name: string): Protect
   ]);
 }
 
-/** Whether `acknowledge` ends its reason, or releases its backup. */
+/** Whether an acknowledgement ends its reason, or releases its backup. */
 export function canAcknowledge({ cause, isAcknowledged }: Protection): boolean {
   return cause !== undefined && !isAcknowledged;
 }

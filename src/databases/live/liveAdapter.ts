@@ -51,7 +51,7 @@ export function liveAdapter(
     throw coreErrors.unsupported({
       message: `Tables and databases go into a running server, so they can't be ${together}.`,
       next: choices.patch
-        ? 'Remove --patch.'
+        ? 'Remove --kustomize.'
         : 'Check the paths, and restore them one after the other.',
     });
   }

@@ -40,8 +40,6 @@ export interface SetupCaller extends ConfigWriter {
   /** This machine's schedules, which read secrets from a file. Not set if `secrets.store` reaches the schedules. */
   schedules?: () => Promise<{
     userConfigFile: string;
-    /** Starts the command line. */
-    program: readonly [string, ...string[]];
     /** A secret would be lost without that file, so it is also written before the schedules are set up. */
     isOnlyStore: boolean;
   }>;

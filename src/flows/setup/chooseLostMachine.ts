@@ -17,16 +17,16 @@ export function clustersOfMachine(
   const clusters = found.clusters.flatMap((cluster) => {
     const lines = cluster.byMachine ?? [cluster];
     const named = lines.filter(({ machines }) =>
-      machines?.some((machine) => isMachineNamed(machine, name)),
+      machines.some((machine) => isMachineNamed(machine, name)),
     );
     if (named.length > 1) return { ...cluster, byMachine: named };
     // The backups of earlier versions may be of any machine.
-    const chosen = named[0] ?? lines.find(({ machines }) => !machines?.length);
+    const chosen = named[0] ?? lines.find(({ machines }) => machines.length === 0);
     if (chosen === undefined) dialog.note(`"${cluster.name}" has only backups of other machines.`);
     return chosen ?? [];
   });
   if (clusters.length > 0) return { ...found, clusters };
-  const known = new Set(found.clusters.flatMap(({ machines = [] }) => machines.map(fullNameOf)));
+  const known = new Set(found.clusters.flatMap(({ machines }) => machines.map(fullNameOf)));
   throw coreErrors.unknownBackup({
     message: `There is no backup of the machine ${name} at ${locationText(found.at)}.`,
     next: `It has backups of ${listText([...known])}. To choose from those, recover from the location without naming a machine.`,
@@ -42,7 +42,7 @@ export async function chooseLostMachine(
   if (byMachine === undefined) return cluster;
   const choices = byMachine.map((line) => ({
     icon: 'server',
-    label: machineText(line.machines ?? [], cluster.machines),
+    label: machineText(line.machines, cluster.machines),
     description: `${counted(line.backups.length, 'backup')}, newest: ${utcTimeText(line.backups[0]?.created ?? 0)}`,
     line,
   }));

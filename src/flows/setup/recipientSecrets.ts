@@ -2,7 +2,6 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { secretVariable } from '../../core/config/secrets';
 import { findInstalledAgent } from '../../host/environment/installedAgent';
 import { readAgentSecrets, storeAgentSecrets } from '../../servers/agentSecrets';
-import { restartServiceWhenIdle } from '../../servers/agentService';
 import type { SetupCaller } from './caller';
 import { readSetupState } from './setupState';
 
@@ -25,13 +24,12 @@ export async function giveToSchedules(
   hasAnswered = false,
 ): Promise<void> {
   if (schedules === undefined) return;
-  const { userConfigFile, program, isOnlyStore } = await schedules();
+  const { userConfigFile, isOnlyStore } = await schedules();
   const variable = secretVariable(secret);
   const findAgent = () => findInstalledAgent(cluster.file, { userConfigFile, env: process.env });
   if (isOnlyStore || hasAnswered || (await findAgent()) !== undefined) {
     const added = () => Promise.resolve({ [variable]: value });
     await storeAgentSecrets(userConfigFile, added, hasAnswered ? cluster.file : undefined);
-    restartServiceWhenIdle(program);
     dialog.note('Stored the secret for the schedules, in a private file.');
   }
   if (hasAnswered) return;

@@ -6,7 +6,6 @@ import type { ClusterConfig } from '../../core/config/parse';
 import type { SystemDefinition } from '../../core/ports';
 import { findInstalledAgent, type InstalledAgent } from '../../host/environment/installedAgent';
 import { storeAgentSecrets } from '../../servers/agentSecrets';
-import { restartServiceWhenIdle } from '../../servers/agentService';
 import type { SetupCaller } from './caller';
 import { type Proposal, readProposed, typedSecretsOf } from './proposal';
 
@@ -60,7 +59,6 @@ export async function giveLackingSecrets(
     if (value !== undefined) variables[variable] = value;
   }
   if (Object.keys(variables).length === 0) return;
-  const { userConfigFile, program } = await caller.schedules();
+  const { userConfigFile } = await caller.schedules();
   await storeAgentSecrets(userConfigFile, () => Promise.resolve(variables));
-  restartServiceWhenIdle(program);
 }

@@ -52,7 +52,7 @@ export const readIfThere = (file: string): Promise<string | undefined> =>
     throw configErrors.unreadable({ message: `${file} ${unreadableReasonText(cause)}.`, cause });
   });
 
-export async function findEarlierFiles(userConfigFile: string): Promise<FoundFile[]> {
+async function findEarlierFiles(userConfigFile: string): Promise<FoundFile[]> {
   const candidates = [
     { scheduler: 'cron', path: join(dirname(userConfigFile), 'secrets') },
     { scheduler: 'systemd', path: join(systemdSecretsFolder(isUser(), homeFolder()), 'agent.env') },
@@ -67,8 +67,13 @@ export async function findEarlierFiles(userConfigFile: string): Promise<FoundFil
   return found;
 }
 
-/** Whether a unit or a line of the crontab still loads the file. */
-export async function isLoadedByScheduler({ path, scheduler }: FoundFile): Promise<boolean> {
+/** Whether a schedule still loads such a file. `agent start` replaces its unit or line with one that does not. */
+export async function hasScheduleWithEarlierFile(userConfigFile: string): Promise<boolean> {
+  const files = await findEarlierFiles(userConfigFile);
+  return (await Promise.all(files.map(isLoadedByScheduler))).includes(true);
+}
+
+async function isLoadedByScheduler({ path, scheduler }: FoundFile): Promise<boolean> {
   if (scheduler === 'cron')
     return loadsFile((await readCrontab(process.env)).replace(/^[ \t]*#.*/gm, ''), path);
   const unit = await readSmallText(systemdUnitFile(isUser(), homeFolder())).catch(() => '');

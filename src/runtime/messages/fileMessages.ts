@@ -80,7 +80,7 @@ export type FileRequest =
       type: 'json' | 'compose' | 'compare' | 'open' | 'history' | 'objectActions' | 'folderActions';
       on: string;
     }
-  /** `on` is a selector, such as `stack:shop`. */
+  /** `on` is a selector, such as `stack/shop`. */
   | { type: 'restoreOnly' | 'rollBack'; on: string }
   | { type: 'restoreTable' | 'saveTable'; on: string }
   | { type: 'rows'; id: number; query: RowsQuery };
@@ -89,6 +89,4 @@ export type FileRequest =
 export type FileReply =
   | ({ type: 'state' } & FilePage)
   | { type: 'contentsProgress'; progress: ProgressUpdate }
-  | { type: 'rows'; id: number; rows?: ContentsRows; error?: string }
-  /** Moves the focus to the contents. */
-  | { type: 'lookInside' };
+  | { type: 'rows'; id: number; rows?: ContentsRows; error?: string };

@@ -43,8 +43,8 @@ export interface ClusterAtLocation {
   restorable: string | undefined;
   /** See `rivalsText`. The settings are then those of the backup folder that began first. */
   rivals: string | undefined;
-  /** Those that have made the backups, the most recent first. Absent from a server with an earlier version. */
-  machines?: MachineIdentity[];
+  /** Those that have made the backups, the most recent first. */
+  machines: MachineIdentity[];
   /** See `Lineage.continues`. Empty if only the restore will show them. */
   continues?: string[];
   /** Set if several machines have a cluster with this name. The other members then describe all backups together. */

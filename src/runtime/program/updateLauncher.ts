@@ -9,23 +9,16 @@ import { readBuild } from './build';
 import { isInstalledRelease } from './installedReleases';
 import { launcherIn, placeProgram, readLauncher } from './placeProgram';
 
-/**
- * Points an existing launcher to the running release, if that is newer, or the launcher's Node.js is gone.
- *
- * @returns the launcher, if it was changed
- */
-export async function updateLauncher(
-  script: string,
-  env: Environment,
-): Promise<string | undefined> {
+/** Points an existing launcher to the running release, if that is newer, or the launcher's Node.js is gone. */
+export async function updateLauncher(script: string, env: Environment): Promise<void> {
   // A trial with its own folders must not change the user's schedules.
-  if (!isInstalledRelease(script) || env.CLUSTER_BACKUP_HOME) return undefined;
+  if (!isInstalledRelease(script) || env.CLUSTER_BACKUP_HOME) return;
   const home = homeFolder();
   const launcher = await readLauncher(home);
-  if (launcher === undefined) return undefined;
+  if (launcher === undefined) return;
   const order = compareVersions(VERSION, launcher.build);
-  if (order < 0 || (order === 0 && existsSync(launcher.node))) return undefined;
+  if (order < 0 || (order === 0 && existsSync(launcher.node))) return;
   // sudo may keep the user's HOME.
-  if ((await stat(launcherIn(home))).uid !== process.getuid?.()) return undefined;
-  return placeProgram(await readBuild(dirname(script)), home, process.execPath, script);
+  if ((await stat(launcherIn(home))).uid !== process.getuid?.()) return;
+  await placeProgram(await readBuild(dirname(script)), home, process.execPath, script);
 }

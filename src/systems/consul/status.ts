@@ -30,7 +30,7 @@ const UNHEALTHY_STATES: Record<string, string> = { alive: 'behind', none: 'gone'
 
 /** The cluster status, with details that only this adapter needs. */
 export interface ConsulStatus extends ClusterStatus {
-  /** Also a released member of `clusters --json`. */
+  /** Also printed by `status --json`. */
   datacenter?: string;
   /**
    * Whether server health is available: `pending` for about two seconds under a new leader, `denied` if the token may

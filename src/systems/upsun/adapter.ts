@@ -76,8 +76,7 @@ async function readUpsunStatus(
   const { title, region } = project;
   return {
     ...defined({ title }),
-    // `clusters --json` was released with the region as `datacenter`.
-    ...(region !== undefined && { site: { kind: 'region', name: region }, datacenter: region }),
+    ...(region !== undefined && { site: { kind: 'region', name: region } }),
     health: reason === undefined ? 'healthy' : 'degraded',
     ...defined({ reason }),
     servers: [],

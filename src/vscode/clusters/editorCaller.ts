@@ -10,7 +10,6 @@ import { copyApproval } from '../secrets/approvals';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { editorDialog } from '../ui/editorDialog';
-import { commandLineOf } from '../schedules/programUpdates';
 import { machineZone } from '../../core/time/timeZone';
 
 /** Runs a set-up on this machine or on a server. */
@@ -23,7 +22,6 @@ export async function editorCaller(
   const schedules: SetupCaller['schedules'] = () =>
     Promise.resolve({
       userConfigFile: services.machines.local.folders.configFile,
-      program: [process.execPath, commandLineOf(services)],
       isOnlyStore: false,
     });
   return {

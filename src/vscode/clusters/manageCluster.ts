@@ -5,8 +5,7 @@ import { counted, truncatedListText } from '../../text/figures';
 import { backupsInFolder } from '../../runtime/cluster/clusterEntry';
 import { editConfig } from '../../core/config/edit';
 import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
-import { commands, settings } from '../../ids';
-import { SET_UP_SCHEDULES } from '../../sheets/setup';
+import { commands } from '../../ids';
 import { timeText } from '../../text/localTime';
 import {
   changeConfigText,
@@ -16,7 +15,6 @@ import {
   configUri,
 } from '../configText';
 import type { Services } from '../services';
-import { enableSchedules } from '../settings';
 import type { ProblemNode } from '../tree/nodes';
 import { chooseCluster, chooseMachine, type ClusterArgument } from '../commands/choose';
 import { OPEN_CONFIG, filterOf } from '../commands/filters';
@@ -72,19 +70,6 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
   void services.ui.info(`Removed ${name} from the configuration.`, 'Undo').then(async (answer) => {
     if (answer !== undefined) await runCommand(services, commands.removeCluster, undo);
   });
-}
-
-/** *Run Schedules in This Editor*: schedules run for as long as the editor is open. */
-export async function startSchedules({ ui }: Services, argument?: ClusterArgument): Promise<void> {
-  if (argument?.entry?.server !== undefined)
-    return vscode.commands.executeCommand(commands.setUpSchedules, argument);
-  await enableSchedules();
-  notify(
-    ui.info,
-    'Schedules run while this editor is open.',
-    [SET_UP_SCHEDULES, commands.setUpSchedules],
-    ['Open Setting', 'workbench.action.openSettings', settings.runSchedules],
-  );
 }
 
 /** *Acknowledge Vanished Backups…*: accepts their loss, so that the verdict no longer reports it. */

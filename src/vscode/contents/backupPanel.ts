@@ -10,17 +10,6 @@ import type { Services } from '../services';
 import { errorMessage } from '../ui/messages/errorMessage';
 import type { BackupDocument } from './backupDocument';
 
-/** The backup whose contents should be revealed as soon as its page is ready. */
-let pendingRevealId: string | undefined;
-const revealRequested = new vscode.EventEmitter<void>();
-
-/** Reveals the contents on a backup's page. */
-export function revealContents(id: string): void {
-  pendingRevealId = id;
-  revealRequested.fire();
-}
-
-/** Loaded on first use, so that it does not delay the page. */
 const loadBrowse = () => import('./browseContents');
 const loadObjects = () => import('../documents/objectDocuments');
 
@@ -35,17 +24,6 @@ export function connectPanel(
 ): vscode.Disposable {
   const { webview } = panel;
   const post = (reply: FileReply): void => void webview.postMessage(reply);
-  let isPageReady = false;
-  const revealIfPending = (): void => {
-    if (
-      !isPageReady ||
-      pendingRevealId === undefined ||
-      pendingRevealId !== document.owner?.backup.id
-    )
-      return;
-    pendingRevealId = undefined;
-    post({ type: 'lookInside' });
-  };
   const openText = async (id: string, as: 'json' | 'compose') =>
     (await import('../documents/definitionContent')).openBackupText(services, document, id, as);
   const choose = async (path: string, isFolder: boolean) =>
@@ -53,11 +31,7 @@ export function connectPanel(
   const run = (command: string, work: () => Promise<unknown>) =>
     runCommand(services, command, work, { retry: work });
   const handlers: Record<Exclude<FileRequest['type'], 'rows'>, (on: string) => unknown> = {
-    ready: () => {
-      isPageReady = true;
-      post(document.stateMessage);
-      revealIfPending();
-    },
+    ready: () => post(document.stateMessage),
     read: () => document.read(),
     cancel: () => document.cancel(),
     unlock: () => document.unlock(),
@@ -110,8 +84,8 @@ export function connectPanel(
         path,
         decryption: document.decryption,
       }),
-    objectActions: (path) => run(commands.lookInside, () => choose(path, false)),
-    folderActions: (path) => run(commands.lookInside, () => choose(path, true)),
+    objectActions: (path) => run(commands.openBackup, () => choose(path, false)),
+    folderActions: (path) => run(commands.openBackup, () => choose(path, true)),
   };
   const loadRows = async (query: RowsQuery) => {
     const rows = await document.loadRows(query);
@@ -144,10 +118,6 @@ export function connectPanel(
   };
   return vscode.Disposable.from(
     document.onMessage(post),
-    revealRequested.event(revealIfPending),
-    panel.onDidChangeViewState(() => {
-      isPageReady &&= panel.visible;
-    }),
     webview.onDidReceiveMessage((request: FileRequest) => void receive(request)),
   );
 }

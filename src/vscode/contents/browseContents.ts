@@ -5,27 +5,13 @@ import { askWhereToSave, receiveFile } from '../commands/download';
 import { withReadProgress } from '../documents/definitionContent';
 import { findBackupByPath } from '../store/findByPath';
 import type { Services } from '../services';
-import { hasFile } from '../tree/backupItem';
-import { chooseBackup, type ClusterArgument } from '../commands/choose';
-import { openBackup } from './openBackup';
 import { restoreBackup } from '../restore/restoreBackup';
-import { type BrowsableContents, canBrowse } from '../documents/openContents';
+import type { BrowsableContents } from '../documents/openContents';
 import { compareObjectWithLive } from '../documents/compareObject';
 import { showHistory } from '../history/showHistory';
 
 /** The maximum number of objects in one exported document. */
 const MAX_EXPORTED_OBJECTS = 5_000;
-
-/** Opens a backup at its contents, where objects can be found, opened, compared and restored. */
-export async function browseContents(
-  services: Services,
-  argument?: ClusterArgument,
-): Promise<void> {
-  const question = 'Select a backup to browse';
-  const chosen = await chooseBackup(services, argument, question, hasFile, canBrowse);
-  await openBackup(services, { entry: chosen.entry, backup: chosen.backup });
-  (await import('./backupPanel')).revealContents(chosen.backup.id);
-}
 
 /** Shows the actions for an object or a folder of an open backup, and runs the selected one. */
 export async function showObjectActions(

@@ -32,7 +32,7 @@ export async function openObject(
     .then((answer) =>
       answer === undefined
         ? undefined
-        : runCommand(services, commands.lookInside, () =>
+        : runCommand(services, commands.openBackup, () =>
             openObject(services, contents, path, true),
           ),
     );

@@ -32,7 +32,7 @@ import {
   type PlanPage,
   repeatIfCancelled,
 } from './planRun';
-import { fixForError, isResultUnknown } from '../../core/errorFixes';
+import { isResultUnknown } from '../../core/errorFixes';
 
 /** A plan's page, and what it restores. */
 export interface ShownRestore extends PlanPage<AnyRestorePlan> {
@@ -174,7 +174,7 @@ async function reportFailure(
   const { revert } = outcome;
   const replacesWholeCluster = !isHostedPlan(plan) && plan.changes === undefined;
   // A cluster that is sealed or has no leader accepts no other restore, so the notification offers to recover it.
-  if (replacesWholeCluster && fixForError(info) === 'recover') throw error;
+  if (replacesWholeCluster && info.fix === 'recover') throw error;
   if (isResultUnknown(info)) {
     void showCommandError(services, commands.restoreBackup, info);
     return 'over';

@@ -81,13 +81,12 @@ export async function setUpSchedules(
   const outdated = await findOutdated();
   await ui.confirm(setupDialog(file, folders.configFile, outdated));
   const script = commandLineOf(services);
-  const replace = outdated.flatMap((name) => ['--replace', name]);
   const output = await withProgress('Starting and testing the schedules', async ({ signal }) => {
     await installFromEditor(script);
-    return runAgentCommand(script, ['start', '--no-install', '--config', file, ...replace], {
-      variables,
-      signal,
-    });
+    const runAgent = (...args: string[]) =>
+      runAgentCommand(script, [...args, '--config', file], { variables, signal });
+    if (outdated.length > 0) await runAgent('secrets', ...outdated);
+    return runAgent('start', '--no-install');
   }).finally(() => store.reload());
   const started = parseJson(output, z.object({ test: scheduleTestSchema }));
   if (warnUnlessPassed(ui, 'this machine', started?.test)) await reportStart(services);

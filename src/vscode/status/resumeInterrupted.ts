@@ -34,7 +34,8 @@ export function resumeInterruptedRuns(services: Services): vscode.Disposable {
         more: done.join(' '),
       });
     } catch (error) {
-      const { code, message, next, advice } = toErrorInfo(error);
+      const info = toErrorInfo(error);
+      const { code, message } = info;
       log.warn(
         `${entryTitle(entry)}: an interrupted run could not be completed: ${code}: ${message}`,
       );
@@ -42,7 +43,7 @@ export function resumeInterruptedRuns(services: Services): vscode.Disposable {
       if (code === 'vault.locked') attempted.delete(key);
       else {
         const text = `An interrupted run on ${entryTitle(entry)} could not be completed.`;
-        void ui.warn(errorMessage({ code, message, next, advice }, text));
+        void ui.warn(errorMessage(info, text));
       }
     }
   };

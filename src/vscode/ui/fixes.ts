@@ -5,7 +5,6 @@ import { MACHINE_SILENT, isClusterMissing } from '../../sheets/silence';
 import { RESTORE_UNFINISHED, wayButtons } from '../../sheets/unfinished';
 import { FIX_BUTTONS } from './messages/fixButtons';
 import { selectorOfId } from '../../core/model/restoreChoices';
-import { fixForError } from '../../core/errorFixes';
 
 /** A button that fixes a problem. */
 export interface Fix {
@@ -49,8 +48,7 @@ export function silenceFixes({ server, silence }: Pick<ClusterEntry, 'server' | 
       fix('Open Configuration', commands.openConfig),
     ];
   if (silence.error.code === 'server.notInstalled') return [fix('Install…', commands.updateServer)];
-  if (fixForError(silence.error) === 'updateServer')
-    return [fix('Update Server…', commands.updateServer)];
+  if (silence.error.fix === 'updateServer') return [fix('Update Server…', commands.updateServer)];
   const connect = fix('Connect', commands.connectServer);
   const mayBeLost =
     silence.since !== undefined && !silence.isBrief && silence.error.serverLoss === 'gone';

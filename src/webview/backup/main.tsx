@@ -15,7 +15,6 @@ function BackupPage() {
   const [page, setPage] = useState<FilePage>();
   const [focusRequest, setFocusRequest] = useState<FocusRequest>();
   useMessages((reply: FileReply) => {
-    if (reply.type === 'lookInside') setFocusRequest({});
     if (reply.type !== 'state') return;
     if (page?.state.kind === 'shown') setFocusRequest(undefined);
     setPage(reply);

@@ -88,14 +88,11 @@ export type Drafts = Partial<Record<string, PolicyDraft>>;
 
 export const hasDrafts = (drafts: Drafts) => Object.values(drafts).some(Boolean);
 
-/** Drafts that were stored as text. Earlier versions stored only that of the cluster. */
+/** Drafts that were stored as text. */
 export function parseDrafts(text: string): Drafts {
   try {
     const stored = JSON.parse(text) as object;
-    const drafts = Object.entries('lines' in stored ? { cluster: stored } : stored) as [
-      string,
-      PolicyDraft,
-    ][];
+    const drafts = Object.entries(stored) as [string, PolicyDraft][];
     return Object.fromEntries(
       drafts.map(([id, { rows, lines }]) => [
         id,

@@ -33,7 +33,11 @@ export async function bench(): Promise<BenchRow[]> {
       return { ...saved, ms: saved.ms + (await theirs('etcdutl', 'status')()).ms };
     };
     const backup = await sideBySide(saveAndCheck, ours('backup', 'prod'), 3);
-    const inspect = await sideBySide(theirs('etcdutl', 'status'), ours('show', file, '--contents'), 3);
+    const inspect = await sideBySide(
+      theirs('etcdutl', 'status'),
+      ours('show', file, '--contents'),
+      3,
+    );
     return [
       {
         what: 'Back up 200,000 keys of etcd',

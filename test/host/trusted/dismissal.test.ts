@@ -82,8 +82,7 @@ describe('A dismissed question @repeatable', () => {
     await until('the backup is listed', () => services.store.entries[0]?.backups.length === 1);
 
     const asking: string[] = [];
-    // This command asks nothing, and would leave the schedules running for other tests.
-    for (const id of Object.values(commands).filter((id) => id !== commands.startSchedules)) {
+    for (const id of Object.values(commands)) {
       const user = dismissingUser();
       services.ui = user;
       const result = await vscode.commands.executeCommand(id);

@@ -244,7 +244,9 @@ describe('The agent as a process', function () {
       assert.deepEqual(await at.backupFolderFiles(), []);
       proxy.inject(undefined);
       assert.equal((await at.run(['backup', 'prod'])).code, 0, 'no lock may be left');
-      const { activities } = outputSchemas.activities.parse(await at.json(['manage', 'activities']));
+      const { activities } = outputSchemas.activities.parse(
+        await at.json(['manage', 'activities']),
+      );
       assert.ok(activities.some(({ state }) => state === 'cancelled'));
     });
   }

@@ -133,13 +133,15 @@ describe('Schedules through updates and broken configurations', function () {
     assert.deepEqual(takeEvents(), []);
   });
 
-  it('follow a newer command, but no checkout, trial or older release', async () => {
+  it('follow no checkout, trial or older release', async () => {
+    const runOnce = (command: string[], variables = {}) =>
+      start([...command, 'agent', '--config', config(), '--once'], variables).ended;
     await placeRelease(inHome('checkout'), LATEST);
-    await start([nodeOf(20), inHome('checkout/dist/cli.js'), '--version']).ended;
+    await runOnce([nodeOf(20), inHome('checkout/dist/cli.js')]);
     await installWithNvm(22, NEXT);
-    await start([...commandOf(22), '--version'], { CLUSTER_BACKUP_HOME: inHome('trial') }).ended;
+    await runOnce(commandOf(22), { CLUSTER_BACKUP_HOME: inHome('trial') });
     assert.equal(await launcherVersion(), VERSION);
-    for (const node of [22, 20]) await start([...commandOf(node), '--version']).ended;
+    for (const node of [22, 20]) await runOnce(commandOf(node));
     assert.equal(await launcherVersion(), NEXT);
   });
 

@@ -16,7 +16,7 @@ async function reasonsOf(at: CliWorkspace, env: Record<string, string> = {}): Pr
   return clusters.flatMap(({ verdict }) => verdict.reasons.map(({ code }) => code));
 }
 
-describe('doctor, metrics and /healthz', function () {
+describe('status --deep, metrics and /healthz', function () {
   this.timeout(180_000);
 
   it('report the same problems, and the printed commands fix them', async () => {

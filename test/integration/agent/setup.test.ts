@@ -120,7 +120,11 @@ describe('"agent start" with a stand-in for crontab', function () {
   });
 
   it('reports a wrong secret although no backup is due, and keeps the old one and other jobs', async () => {
-    const shown = await reader.type(`export PW=a-wrong-passphrase; cluster-backup agent secrets PW; ${SETUP}`, [], 4);
+    const shown = await reader.type(
+      `export PW=a-wrong-passphrase; cluster-backup agent secrets PW; ${SETUP}`,
+      [],
+      4,
+    );
     assert.match(shown.replace(/\s+/g, ' '), /test of the schedules failed: .* does not open/);
     assert.match(await readFile(inHome(SECRETS), 'utf8'), /"a-wrong[^]*"it's/);
     assert.match(await readFile(crontab(), 'utf8'), /^0 1 \* \* \* mine\n.* --once --quiet\n$/);
@@ -128,7 +132,7 @@ describe('"agent start" with a stand-in for crontab', function () {
 
   it('names the command that replaces a wrong stored passphrase', async () => {
     const shown = await reader.type('cluster-backup status', [], 4);
-    assert.match(shown.replace(/\s+/g, ' '), /"cluster-backup agent start --replace PW"/);
+    assert.match(shown.replace(/\s+/g, ' '), /"cluster-backup agent secrets PW"/);
   });
 
   describe('and a recipient', () => {

@@ -167,14 +167,25 @@ describe('The command line against a real Consul', function () {
     assert.match(own, new RegExp(`^ ?Size +${object.Meta.Size}$`, 'm'));
 
     const keys = await at.run([
-      'show', path, '--contents', '--format', 'json', '--kvdetails', '--kvdepth', '1', '--kvfilter', 'config',
+      'show',
+      path,
+      '--contents',
+      '--format',
+      'json',
+      '--kvdetails',
+      '--kvdepth',
+      '1',
+      '--kvfilter',
+      'config',
     ]);
     const { StatsKV } = vendorObject.parse(JSON.parse(keys.out));
     assert.deepEqual(
       StatsKV?.map((row) => [row.Name, row.Count]),
       [['config', 30]],
     );
-    const document = outputSchemas.inspect.parse(await at.json(['show', path, '--contents', '--kvdetails']));
+    const document = outputSchemas.inspect.parse(
+      await at.json(['show', path, '--contents', '--kvdetails']),
+    );
     assert.equal(document.source.backupId, manifest.id);
     assert.equal(document.keys?.totalCount, manifest.counts?.KVS);
     const pretty = await at.run(['show', manifest.id, '--contents', '--kvdetails']);

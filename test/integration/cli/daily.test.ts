@@ -79,7 +79,7 @@ describe('The command line in daily use', function () {
     assert.equal((await at.run(['list', '--since', 'soon'])).code, 2);
   });
 
-  it('shows the result and next step of each check in "doctor"', async () => {
+  it('shows the result and next step of each check in "status --deep"', async () => {
     const { code, out, err } = await at.run(['status', '--deep']);
     assert.equal(code, 1);
     assert.match(out, /^ok {4}configuration: .* has 3 clusters\.$/m);

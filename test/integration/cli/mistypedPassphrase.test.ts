@@ -131,7 +131,10 @@ describe('A passphrase from the environment', function () {
       const { code, out, err } = await at.run([...args, '--turn-on']);
       assert.equal(code, 0, err);
       assert.match(out, /not encrypted.*\nEncrypted: 1 backup and 1 copy\.\n$/s);
-      assert.match((await at.run(['manage', 'passphrase', 'prod'])).out, /\.snap\.gpg .*current passphrase/);
+      assert.match(
+        (await at.run(['manage', 'passphrase', 'prod'])).out,
+        /\.snap\.gpg .*current passphrase/,
+      );
       const copied = await readdir(join(folder.path, 'second disk'), { recursive: true });
       assert.equal(copied.filter((name) => name.endsWith('.snap')).length, 0);
       assert.equal(copied.filter((name) => name.endsWith('.snap.gpg')).length, 1);

@@ -59,7 +59,10 @@ describe('A sixth system', function () {
     assert.ok(backup !== undefined && backup.file.endsWith('.notes'));
     assert.match(await well('list'), / copy +no +ok +shopping\n/);
     assert.match(await well('show', backup.id), /^Note +2$/m);
-    assert.match(await well('show', backup.id, '--contents'), /^Notebook backup\n[^]*Contents +2 Note\n/);
+    assert.match(
+      await well('show', backup.id, '--contents'),
+      /^Notebook backup\n[^]*Contents +2 Note\n/,
+    );
     await well('verify', backup.id);
 
     await writeFile(book, 'nothing\n');

@@ -66,7 +66,9 @@ describe('The command line as a process', function () {
       assert.equal(outputSchemas.errorLine.parse(JSON.parse(err)).category, 'cancelled');
       assert.deepEqual(await at.backupFolderFiles(), []);
       proxy.inject(undefined);
-      const { activities } = outputSchemas.activities.parse(await at.json(['manage', 'activities']));
+      const { activities } = outputSchemas.activities.parse(
+        await at.json(['manage', 'activities']),
+      );
       assert.equal(activities[0]?.state, 'cancelled');
       assert.equal((await at.run(['backup', 'prod'])).code, 0, 'no lock may be left');
     });
@@ -254,7 +256,9 @@ describe('The command line as a process', function () {
     );
     const args = ['restore', backup.manifest.id, '--to', 'prod', '--yes'];
     assert.equal(outputSchemas.restore.parse(await packaged.json(args)).restored, true);
-    outputSchemas.delete.parse(await packaged.json(['manage', 'delete', backup.manifest.id, '--yes']));
+    outputSchemas.delete.parse(
+      await packaged.json(['manage', 'delete', backup.manifest.id, '--yes']),
+    );
     assert.equal((await packaged.run(['nope'])).code, 2);
   });
 });

@@ -137,7 +137,10 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
       assert.ok(!out.includes(PASSPHRASE.trim()));
       assert.match(out, /stored as the secret `key`/);
       const previous = { CLUSTER_BACKUP_SECRET_KEY_FORMER: 'the one before' };
-      const { out: withSecrets } = await at.run(['manage', 'sheet', '--with-passphrases'], previous);
+      const { out: withSecrets } = await at.run(
+        ['manage', 'sheet', '--with-passphrases'],
+        previous,
+      );
       assert.ok(withSecrets.includes(`\n${PASSPHRASE}\n`));
       assert.match(withSecrets, /^Previous passphrase:\n\n```\nthe one before$/m);
 

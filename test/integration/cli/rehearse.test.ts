@@ -142,7 +142,10 @@ describe('A rehearsed restore of Consul @repeatable', function () {
     await writeFile(join(at.folder, 'consul'), enterpriseStandIn(consul.program), { mode: 0o755 });
     await writeFile(join(at.folder, 'licence'), `${LICENCE}\n`);
     const PATH = `${at.folder}:${env['PATH'] ?? ''}`;
-    assert.match((await at.run(['verify', id, '--restore'], { PATH })).err, /Set CONSUL_LICENSE_PATH/);
+    assert.match(
+      (await at.run(['verify', id, '--restore'], { PATH })).err,
+      /Set CONSUL_LICENSE_PATH/,
+    );
     const CONSUL_LICENSE_PATH = join(at.folder, 'licence');
     const { code, err } = await at.run(['verify', id, '--restore'], { PATH, CONSUL_LICENSE_PATH });
     assert.equal(code, 0, err);
@@ -239,7 +242,16 @@ describe('A rehearsed restore of Consul @repeatable', function () {
         `TMPDIR=${folder.path}`,
       ];
       // Runs on the engine's machine.
-      const program = ['/usr/bin/env', '-i', ...words, process.execPath, at.script, 'verify', id, '--restore'];
+      const program = [
+        '/usr/bin/env',
+        '-i',
+        ...words,
+        process.execPath,
+        at.script,
+        'verify',
+        id,
+        '--restore',
+      ];
       const rehearse = () => runInNode(engine.node, ...(program as [string, ...string[]]));
       await assert.rejects(rehearse(), new RegExp(`docker pull consul:${consul.version}`));
 

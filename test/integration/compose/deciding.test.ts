@@ -141,7 +141,15 @@ describe('Deciding on mounted folders in the command line', () => {
 
   it('stores a choice for a cluster that does not respond, but none for a skipped path', async () => {
     await configure({ host: `unix://${join(at.folder, 'none.sock')}` });
-    const refused = await at.run(['manage', 'folders', 'shop', '--include', '/mnt', '--include', '/proc']);
+    const refused = await at.run([
+      'manage',
+      'folders',
+      'shop',
+      '--include',
+      '/mnt',
+      '--include',
+      '/proc',
+    ]);
     assert.equal(refused.code, 2);
     assert.match(refused.err, /\/proc is never backed up, because/);
     assert.doesNotMatch(await readFile(at.config, 'utf8'), /"\/mnt"/);

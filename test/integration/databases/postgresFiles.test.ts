@@ -134,7 +134,10 @@ volumes: { all: {} }
     const backup = await at.backUp();
     assert.deepEqual(await reasonsOf(at), []);
     assert.equal(await sql('shop', OURS), '0');
-    assert.match((await at.cli.run(['verify', backup, '--restore'])).out, /shop-db-1: started from/);
+    assert.match(
+      (await at.cli.run(['verify', backup, '--restore'])).out,
+      /shop-db-1: started from/,
+    );
     await at.machine.lose();
     assert.doesNotMatch(await at.restore(backup), /Loaded from a dump/);
     await at.exec(DB, `[ -f /uploads/${await sql('shop', 'SELECT max(n) FROM uploads')} ]`);

@@ -18,7 +18,8 @@ describe('The unlogged tables of PostgreSQL', () => {
   let shop: Awaited<ReturnType<typeof startShopDatabase>>;
   let rows: string;
   const sql = (text: string) => shop.sql('shop', text);
-  const rehearse = (backup: string) => shop.at.cli.run(['verify', backup, '--restore'], WITHOUT_DOCKERD);
+  const rehearse = (backup: string) =>
+    shop.at.cli.run(['verify', backup, '--restore'], WITHOUT_DOCKERD);
 
   before(async () => {
     shop = await startShopDatabase();

@@ -25,7 +25,12 @@ describe('Redis', () => {
   const withScript = (script: string, more = '') =>
     start(`entrypoint: [sh, -c], command: [${JSON.stringify(script)}], ${more}`);
   const assertDumped = async () => {
-    const { out } = await machine().cli.run(['show', await machine().backUp(), '--contents', '--json']);
+    const { out } = await machine().cli.run([
+      'show',
+      await machine().backUp(),
+      '--contents',
+      '--json',
+    ]);
     assert.match(out, /dump\/shop-db-1\/redis/);
   };
 

@@ -94,7 +94,9 @@ describe('The command line against the mock of DC/OS', function () {
     assert.deepEqual(await list('--label', 'night'), ['nightly']);
     assert.deepEqual(await list('--state', 'failed'), []);
 
-    const shown = hostedOutputSchemas.show.parse(await json(['show', 'nightly', '--cluster', 'prod']));
+    const shown = hostedOutputSchemas.show.parse(
+      await json(['show', 'nightly', '--cluster', 'prod']),
+    );
     assert.deepEqual(shown.hosted, made);
     const text = (await call(['show', made.id.slice(0, 12), '--cluster', 'prod'])).out;
     assert.match(text, new RegExp(`^ID +${made.id}$`, 'm'));
@@ -109,17 +111,17 @@ describe('The command line against the mock of DC/OS', function () {
     const { id } = await create('good-day');
     server.groups = { id: '/', apps: [{ id: '/late' }] };
     const dry = hostedOutputSchemas.restore.parse(
-      await json(['restore', id, '--platform', '--to', 'prod', '--dry-run']),
+      await json(['restore', id, '--to', 'prod', '--dry-run']),
     );
     assert.deepEqual([dry.restored, dry.plan.possible, dry.plan.safetyBackup], [false, true, true]);
     const killed = dry.plan.items.find(({ code }) => code === 'dcos.tasksKilled');
     assert.equal(killed?.destructive, true);
-    const { err } = await call(['restore', id, '--platform', '--to', 'prod'], 2);
+    const { err } = await call(['restore', id, '--to', 'prod'], 2);
     assert.match(err, /\[cli\.confirmationNeeded\]/);
     assert.equal(count(RESTORE), 0);
 
     const done = hostedOutputSchemas.restore.parse(
-      await json(['restore', id, '--platform', '--to', 'prod', '--yes']),
+      await json(['restore', id, '--to', 'prod', '--yes']),
     );
     assert.equal(done.restored, true);
     assert.match(done.safetyBackup ?? '', /^before-restore-/);
@@ -127,7 +129,7 @@ describe('The command line against the mock of DC/OS', function () {
     assert.deepEqual(server.groups, before);
     assert.equal(count(RESTORE), 1);
 
-    const without = ['restore', id, '--platform', '--to', 'prod', '--yes', '--no-safety-backup'];
+    const without = ['restore', id, '--to', 'prod', '--yes', '--no-safety-backup'];
     const again = await call(without);
     assert.match(again.out, /WARNING: No safety backup/);
     assert.match(again.out, /Restored "prod" from good-day\./);
@@ -175,12 +177,14 @@ describe('The command line against the mock of DC/OS', function () {
     const error = outputSchemas.errorLine.parse(JSON.parse(told[0] ?? ''));
     assert.equal(error.code, 'dcos.backupFailed');
     assert.match(error.message, /marathon: no space left on device/);
-    const shown = hostedOutputSchemas.show.parse(await json(['show', 'broken', '--cluster', 'prod']));
+    const shown = hostedOutputSchemas.show.parse(
+      await json(['show', 'broken', '--cluster', 'prod']),
+    );
     assert.equal(shown.hosted.error, 'marathon: no space left on device');
     assert.equal(shown.hosted.parts?.[0]?.error, 'no space left on device');
     const listed = await call(['list', 'prod', '--platform']);
     assert.match(listed.err, /marathon of broken failed: no space left on device/);
-    const refused = await call(['restore', 'broken', '--platform', '--to', 'prod', '--yes'], 3);
+    const refused = await call(['restore', 'broken', '--to', 'prod', '--yes'], 3);
     assert.match(refused.err, /\[core\.notRestorable\]/);
 
     server.injectBackupFault({ kind: 'stuck' });
@@ -250,7 +254,9 @@ describe('The command line against the mock of DC/OS', function () {
       await waitFor(
         'the service to be done',
         async () => {
-          const { hosted } = hostedOutputSchemas.list.parse(await json(['list', 'prod', '--platform']));
+          const { hosted } = hostedOutputSchemas.list.parse(
+            await json(['list', 'prod', '--platform']),
+          );
           const open = (state: string) => state === 'inProgress' || state === 'restoring';
           return (
             hosted.every((one) => !open(one.state) && !one.restores?.some((r) => open(r.state))) ||
@@ -263,7 +269,9 @@ describe('The command line against the mock of DC/OS', function () {
       await waitFor(
         'the journal to say that it was cut off',
         async () => {
-          const { activities } = outputSchemas.activities.parse(await json(['manage', 'activities']));
+          const { activities } = outputSchemas.activities.parse(
+            await json(['manage', 'activities']),
+          );
           return activities.some(({ state }) => state === 'interrupted') || undefined;
         },
         { timeoutMs: 100_000, everyMs: 500 },

@@ -56,7 +56,10 @@ describe('An etcd with a password', () => {
     const db = join(site.folder, 'db');
     await writeFile(zip, zipped(bytes));
     await writeFile(db, bytes.subarray(0, -32));
-    assert.match(await site.run(['show', zip, '--contents']), /etcd snapshot.*Free space.*\/app\/a/);
+    assert.match(
+      await site.run(['show', zip, '--contents']),
+      /etcd snapshot.*Free space.*\/app\/a/,
+    );
     assert.match(await site.run(['verify', db]), /has no hash/);
   });
 

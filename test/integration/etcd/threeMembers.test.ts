@@ -50,7 +50,10 @@ for (const version of ETCD_VERSIONS) {
 
     it('are rehearsed', async () => {
       await site.configure({});
-      assert.match(await site.run(['verify', backup.manifest.id, '--restore'], 0, etcd.env), /^OK .*\b1 key/);
+      assert.match(
+        await site.run(['verify', backup.manifest.id, '--restore'], 0, etcd.env),
+        /^OK .*\b1 key/,
+      );
     });
 
     it('name a lost member, and without a leader give only a stale backup', async () => {

@@ -117,7 +117,15 @@ describe('An incremental cluster on the command line @repeatable', () => {
     const [newest, oldest] = await list();
     await at.json(['manage', 'delete', oldest?.manifest.id ?? '', '--yes']);
     at.env['KEY'] = NEW;
-    const args = ['manage', 'passphrase', 'prod', '--encrypt-again', '--yes', '--passphrase-env', 'OLD'];
+    const args = [
+      'manage',
+      'passphrase',
+      'prod',
+      '--encrypt-again',
+      '--yes',
+      '--passphrase-env',
+      'OLD',
+    ];
     const { code, out, err } = await at.run(args, { OLD });
     assert.equal(code, 0, err);
     assert.match(out, /1 backup and 2 copies/);

@@ -85,6 +85,9 @@ describe('An incremental backup', () => {
 
   it('is rehearsed', async () => {
     const { at, backup } = made;
-    assert.match(JSON.stringify(await at.json(['verify', backup.manifest.id, '--restore'])), /"volume":2/);
+    assert.match(
+      JSON.stringify(await at.json(['verify', backup.manifest.id, '--restore'])),
+      /"volume":2/,
+    );
   });
 });

@@ -59,7 +59,7 @@ describe("The manual's examples for Kubernetes @repeatable", () => {
     await writeFile(join(at.folder, 'staging.yaml'), patches.replace('shop', NAMESPACE));
     await followExample(
       'docs/kubernetes-restore.md',
-      'cluster-backup restore prod --rename namespace/shop=staging --patch staging.yaml --dry-run',
+      'cluster-backup restore prod --rename namespace/shop=staging --kustomize staging.yaml --dry-run',
       run,
       NAMES,
     );

@@ -102,7 +102,7 @@ describe('Restoring Kubernetes with patches @repeatable', function () {
     it('writes nothing if a target has the new name of the namespace', async () => {
       await writeFile(file, PATCHES.replace('patch-shop', 'patch-copy'));
       assert.match(
-        await copy('--patch', file),
+        await copy('--kustomize', file),
         /matches patches\[0\].*names in the backup.*exit [1-9]/,
       );
       assert.equal((await cluster.request('GET', '/api/v1/namespaces/patch-copy')).status, 404);
@@ -124,10 +124,10 @@ describe('Restoring Kubernetes with patches @repeatable', function () {
     it('shows and writes the changes, and starts no pod with the old image', async () => {
       await writeFile(file, PATCHES);
       assert.match(
-        await copy('--patch', file, '--dry-run', '--json'),
+        await copy('--kustomize', file, '--dry-run', '--json'),
         /"patched": \[ "data.key is/,
       );
-      const said = await copy('--patch', file, '--verbose');
+      const said = await copy('--kustomize', file, '--verbose');
       assert.match(said, /Restores patch-shop as patch-copy/);
       assert.match(said, /host: from "shop.example.com" to "copy.example.com"/);
       assert.match(said, /patches in patches.yaml change 3 objects/);
@@ -146,11 +146,11 @@ describe('Restoring Kubernetes with patches @repeatable', function () {
     });
 
     it('has nothing to do the second time, and conflicts without the patches', async () => {
-      assert.match(await copy('--patch', file), /Nothing to do.*exit 0$/);
+      assert.match(await copy('--kustomize', file), /Nothing to do.*exit 0$/);
       assert.match(await copy('--dry-run'), /3 objects have a conflict/);
       await writeFile(file, PATCHES.replace('count: 1', 'count: 4'));
       assert.match(
-        await copy('--patch', file, '--dry-run', '--verbose'),
+        await copy('--kustomize', file, '--dry-run', '--verbose'),
         /1 now, 4 in the patched backup/,
       );
     });
@@ -175,7 +175,7 @@ patches:
   patch: 'spec: {template: {spec: {containers: [{name: main, env: [{name: PASSWORD, value: ${PASSWORD}}]}]}}}'
 images: [{name: "${IMAGE}", newName: "${RESTIC_IMAGE.replace(/[:@].*/, '')}", newTag: "${/:([^@]*)/.exec(RESTIC_IMAGE)?.[1] ?? ''}"}]`;
     await writeFile(file, patches);
-    const flags = ['--conflict', 'replace', '--patch', file, '--yes', '--no-safety-backup'];
+    const flags = ['--conflict', 'replace', '--kustomize', file, '--yes', '--no-safety-backup'];
     const { child, result } = site.cli.start(['restore', backup.manifest.id, ...flags], {
       env: env(),
     });
@@ -203,10 +203,10 @@ images: [{name: "${IMAGE}", newName: "${RESTIC_IMAGE.replace(/[:@].*/, '')}", ne
     const finish = (...args: string[]) => cli('repair', 'prod', '--finish', ...args);
     assert.match(await finish(), /begun with patches.*exit [1-9]/);
     await writeFile(file, patches.replace('2', '3'));
-    assert.match(await finish('--patch', file), /are not those.*exit [1-9]/);
+    assert.match(await finish('--kustomize', file), /are not those.*exit [1-9]/);
     assert.equal(await read('patch-held', 'deploy/web', '.spec.replicas'), '0');
     await writeFile(file, patches);
-    assert.match(await finish('--patch', file), /exit 0$/);
+    assert.match(await finish('--kustomize', file), /exit 0$/);
     await untilReady(cluster, 'patch-held', 'deploy/web');
     assert.equal(await read('patch-held', 'deploy/web', '.status.readyReplicas'), '2');
     assert.match(await read('patch-held', 'deploy/web', '.spec..image'), /restic/);

@@ -68,7 +68,9 @@ for (const sample of SAMPLES) {
     }
 
     it('has its activity log', async () => {
-      const { activities } = activitiesSchema.parse(await cli.json(['manage', 'activities', '--limit=100']));
+      const { activities } = activitiesSchema.parse(
+        await cli.json(['manage', 'activities', '--limit=100']),
+      );
       assert.equal(activities.length, sample.activities);
     });
 

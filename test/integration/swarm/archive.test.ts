@@ -133,7 +133,10 @@ line'`,
       const verified = await place.run(['verify', `./${name}`, ...options], env);
       assert.equal(verified.code, 0, verified.err);
       assert.match(verified.out, /^OK {2}/);
-      const { code, out, err } = await place.run(['show', `./${name}`, '--contents', ...options], env);
+      const { code, out, err } = await place.run(
+        ['show', `./${name}`, '--contents', ...options],
+        env,
+      );
       assert.equal(code, 0, err);
       assert.match(
         out,

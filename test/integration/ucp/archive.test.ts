@@ -20,7 +20,7 @@ import { createTestFolders, silentLog, type TestFolders } from '../operations/su
 
 const exec = promisify(execFile);
 
-/** The output of "inspect --json" for a UCP backup. */
+/** The output of "show --contents --json" for a UCP backup. */
 interface UcpDocument {
   product: { id: string; title: string };
   encryption: { kind: string };

@@ -159,7 +159,9 @@ describe('The command line with UCP @repeatable', function () {
         const script = 'grep -rlF -e "$1" "$2" || [ $? -eq 1 ]';
         assert.equal(await run('sh', ['-c', script, 'sh', form, folder.path]), '');
       }
-      const { activities } = (await at.json(['manage', 'activities'])) as { activities: { kind: string }[] };
+      const { activities } = (await at.json(['manage', 'activities'])) as {
+        activities: { kind: string }[];
+      };
       assert.ok(activities.some(({ kind }) => kind === 'backup'));
     });
   });

@@ -26,7 +26,7 @@ describe('Upsun: the adapter for a project', function () {
     assert.equal(status.health, 'healthy');
     assert.equal(status.title, 'Shop');
     assert.deepEqual(status.site, { kind: 'region', name: 'eu-2.platform.sh' });
-    assert.equal('datacenter' in status && status.datacenter, 'eu-2.platform.sh');
+    assert.equal(status.site?.name, 'eu-2.platform.sh');
     assert.equal(status.warnings.length, 1);
     assert.match(status.warnings.join(), /"gone".* does not exist/);
     site.mockServer.project().project.subscription.suspended = true;

@@ -183,8 +183,14 @@ describe('a rehearsal of Vault', function () {
   it('says how to rehearse a file from elsewhere, and names the clusters after a typo', async () => {
     const path = join(site.folder, 'own.snap');
     await writeFile(path, await readFile(good.path));
-    assert.match((await site.cli.run(['verify', path, '--restore'], env)).err, /first copy it into/);
-    assert.match((await site.cli.run(['verify', 'prdo', '--restore'])).err, /Configured clusters: prod\./);
+    assert.match(
+      (await site.cli.run(['verify', path, '--restore'], env)).err,
+      /first copy it into/,
+    );
+    assert.match(
+      (await site.cli.run(['verify', 'prdo', '--restore'])).err,
+      /Configured clusters: prod\./,
+    );
   });
 
   if (testsAllCrashes()) {

@@ -1,6 +1,5 @@
 import type { Command, Help } from 'commander';
 import { EXIT, EXIT_MEANINGS } from '../../../src/cli/cliErrors';
-import { MANAGE_GROUPS, OLD_COMMANDS } from '../../../src/cli/commandGroups';
 import { EXAMPLES, createProgram } from '../../../src/cli/program';
 import { contents, prose, sentence } from './markdown';
 
@@ -15,12 +14,6 @@ export async function commandsPage(): Promise<string> {
   });
   const help = program.createHelp();
   const names = help.visibleCommands(program).map((one) => one.name());
-  const managing = Object.values(MANAGE_GROUPS).flatMap((group) => Object.keys(group));
-  const oldNames = Object.entries(OLD_COMMANDS).map(([name, { now }]) =>
-    name === 'hosted'
-      ? `| \`hosted\` | \`${now}\`, \`show\`, \`restore\`, \`manage delete\`, \`manage download\` |`
-      : `| \`${name}\` | \`${now}\` |`,
-  );
   const exitCodes = (Object.keys(EXIT) as (keyof typeof EXIT)[]).map(
     (name) => `| ${EXIT[name]} | ${EXIT_MEANINGS[name]} |`,
   );
@@ -43,15 +36,6 @@ ${sections(program, help, 'cluster-backup').join('\n\n')}
 ${exitCodes.join('\n')}
 
 \`agent --once\` exits with 1 while due work fails, a backup is damaged or missing, a notification is not delivered, or there is no cluster. It exits with 4 if the last scheduled backup is incomplete or overdue, or the verdict got worse.
-
-## Old names
-
-These names of earlier releases keep working, with the same options, exit codes and JSON.
-
-| Old name | Now |
-| --- | --- |
-${oldNames.join('\n')}
-| ${managing.flatMap((name) => (name === 'download' ? [] : `\`${name}\``)).join(', ')} | The same after \`manage\` |
 `;
 }
 

@@ -11,6 +11,7 @@ interface Schema {
   default?: unknown;
   const?: string;
   enum?: string[];
+  doNotSuggest?: boolean;
   properties?: Record<string, Schema>;
   required?: string[];
   items?: Schema;
@@ -92,7 +93,7 @@ function insideOf(path: string, schema: Schema, said: Set<string>): string[] {
   const again: string[] = [];
   for (const { properties = {}, required = [] } of forms) {
     for (const [name, inner] of Object.entries(properties)) {
-      if (found.has(name) || again.includes(name)) continue;
+      if (inner.doNotSuggest || found.has(name) || again.includes(name)) continue;
       const meaning = JSON.stringify([name, inner]);
       if (said.has(meaning)) again.push(name);
       else found.set(name, fieldsOf(`${below}.${name}`, inner, isOneForm ? required : [], said));

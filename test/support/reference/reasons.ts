@@ -100,7 +100,7 @@ ${codeTable('Code', PROTECTION_REASONS)}
 
 \`backup\` exits with 4 if it reports such a reason. For \`liveDatabase\`, \`dumpOnly\`, \`rewritten\`, \`changedWhileRead\`, \`noSecretValue\` and \`imageNotSaved\`, it exits with 0.
 
-An [acknowledgement](../status.md#say-that-it-is-intended) of a loss covers only that loss. For a fault, such as a crashed database, it lasts until the fault ends. For other reasons, it lasts until \`--undo\`.
+An [acknowledgement](../status.md#say-that-it-is-intended) of a loss covers only that loss. For a fault, such as a crashed database, it lasts until the fault ends. For other reasons, it lasts until \`--report-again\`.
 
 ### Lost contents
 

@@ -1,7 +1,7 @@
 import { toErrorInfo } from '../../../src/core/errors';
 import type { Description, SnapshotFormat } from '../../../src/core/ports';
 
-/** Reads a backup, which may be damaged, and describes it as `inspect` does. */
+/** Reads a backup, which may be damaged, and describes it as `show --contents` does. */
 export async function descriptionOf(format: SnapshotFormat, bytes: Buffer): Promise<Description> {
   const kind = { id: format.id, title: format.title };
   const checker = format.checker({ kind });

@@ -3,7 +3,7 @@ import { RaftChecker, type RecordChecker } from '../../../src/systems/consul/sna
 import type { Inspection } from '../../../src/systems/consul/snapshot/inspectOutput';
 import { KeyStats } from '../../../src/systems/consul/snapshot/keyStats';
 
-/** Reads a whole snapshot as the `inspect` command does, and throws if it is invalid. */
+/** Reads a whole snapshot as `show --contents` does, and throws if it is invalid. */
 export async function inspect(
   bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   keys?: KeysQuery,

@@ -7,7 +7,7 @@ describe('configuration warnings', () => {
 
   it('are printed once, and do not stop the command', async () => {
     const { code, err } = await run(['status', '--offline'], world);
-    assert.equal(code, 0);
+    assert.equal(code, 4);
     assert.match(err, /^Warning: \/home\/me\/cluster-backup\.jsonc:4: 1m is a minute\.$/m);
     assert.equal(err.match(/1m is a minute/g)?.length, 1);
   });
@@ -28,7 +28,12 @@ describe('a cluster with an invalid configuration', () => {
   const kept = cluster({ policy: { schedules: [{ interval: '1d', count: 7 }] } });
   const config = { clusters: [kept], problems: [problem('test', 7), problem('stage', 9)] };
 
-  for (const argv of [['manage', 'sheet'], ['agent', 'alerts'], ['agent', 'unit', 'systemd'], ['list']]) {
+  for (const argv of [
+    ['manage', 'sheet'],
+    ['agent', 'alerts'],
+    ['agent', 'unit', 'systemd'],
+    ['list'],
+  ]) {
     it(`is named by "${argv.join(' ')}", which then fails`, async () => {
       const { code, out, err } = await run(argv, { config, backups: [backup()] });
       assert.equal(code, 2);
@@ -39,7 +44,10 @@ describe('a cluster with an invalid configuration', () => {
   }
 
   it('is named as missing on the recovery sheet, unless another cluster was requested', async () => {
-    assert.match((await run(['manage', 'sheet'], { config })).out, /Missing on this page: `test`, `stage`/);
+    assert.match(
+      (await run(['manage', 'sheet'], { config })).out,
+      /Missing on this page: `test`, `stage`/,
+    );
     const { code, out } = await run(['manage', 'sheet', 'prod'], { config });
     assert.equal(code, 0);
     assert.doesNotMatch(out, /Missing/);

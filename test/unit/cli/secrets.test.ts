@@ -184,7 +184,10 @@ describe('The passphrase that opens a backup', () => {
     (paramsOfCall(outcome, 'inspect') as { decryption: unknown } | undefined)?.decryption;
 
   it('comes from its cluster, without asking for the token', async () => {
-    const outcome = await run(['show', ID, '--contents', '--json'], world({ env: { PASS: 'open sesame' } }));
+    const outcome = await run(
+      ['show', ID, '--contents', '--json'],
+      world({ env: { PASS: 'open sesame' } }),
+    );
     assert.equal(outcome.code, 0, outcome.err);
     assert.deepEqual(decryption(outcome), { passphrase: 'open sesame' });
   });

@@ -34,6 +34,8 @@ describe('A mistyped command line', () => {
     lsit: 'list',
     'creat prod': 'backup',
     docter: 'status --deep',
+    'create prod --quiet': 'backup',
+    'pin prod': 'manage pin',
     pni: 'manage pin',
     'manage lable': 'manage label',
     'manage restore': 'restore',

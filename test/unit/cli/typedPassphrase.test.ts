@@ -140,7 +140,10 @@ describe('cluster-backup manage passphrase', () => {
     const unasked = await run(['manage', 'passphrase', 'prod', '--encrypt-again'], of('former'));
     assert.match(unasked.err, /cli\.confirmationNeeded/);
     assert.equal(paramsOfCall(unasked, 'applyEncryption'), undefined);
-    const done = await run(['manage', 'passphrase', 'prod', '--encrypt-again', '--yes'], of('former'));
+    const done = await run(
+      ['manage', 'passphrase', 'prod', '--encrypt-again', '--yes'],
+      of('former'),
+    );
     assert.equal(done.code, 0, done.err);
     assert.match(done.out, /prod\.snap\.gpg +old encryption.*Re-encrypted: 1 backup\./s);
     const typed = { ...of('former'), typed: 'yes' };

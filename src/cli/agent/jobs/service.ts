@@ -13,11 +13,10 @@ import { writePrivateFile } from '../../../host/fs/jsonRecord';
 import { rm, writeFileAtomic } from '../../../host/fs/retryingFs';
 import { readSmallText } from '../../../host/fs/smallFile';
 import { installErrors } from '../../../runtime/program/errors';
-import { isUserService, restartServiceWhenIdle } from '../../../servers/agentService';
+import { isUserService } from '../../../servers/agentService';
 import { agentsInUnit } from '../../../servers/agentSettings';
 import type { Cli } from '../../cli';
 import { withFirstRun } from '../firstRun';
-import { programFile } from '../programFile';
 import { renderSystemdUnit, type SystemdOptions } from '../units/systemd';
 import { runTool } from './scheduler';
 
@@ -85,8 +84,6 @@ async function assertReplaceable(unit: string, env: Environment): Promise<void> 
   const present = await readUnit();
   const recorded = await readSmallText(checksumFile()).catch(() => '');
   if (present === '' || present === unit || recorded === (await checksumOf(present, env))) return;
-  // The service still gets the secrets that were just stored.
-  restartServiceWhenIdle([process.execPath, await programFile()]);
   throw installErrors.schedules({
     message: `${unitFile()} has other settings.`,
     next: 'To replace them, delete that file, and set up the schedules again.',

@@ -50,16 +50,12 @@ interface Options {
   all?: boolean;
 }
 
-export function createCommand(program: Command, withCli: WithCli): void {
-  backupCommand(program, withCli, 'create');
-}
-
-export function backupCommand(program: Command, withCli: WithCli, commandName = 'backup'): void {
+export function backupCommand(program: Command, withCli: WithCli): void {
   const noPart = new Option('--no-part <id>', 'leave out this part; repeatable');
   // This is a separate option. Because of its name, commander would treat it as the negation of --part.
   noPart.negate = false;
   program
-    .command(commandName)
+    .command('backup')
     .description('back up a cluster')
     .argument('[cluster]', 'name of a cluster (default: the only one)')
     .option('--all', 'back up all clusters of the configuration, one after the other')
@@ -81,7 +77,6 @@ export function backupCommand(program: Command, withCli: WithCli, commandName = 
       '--new-backup-folder',
       'create a new backup folder here, although an earlier one is missing (its disk may not be mounted)',
     )
-    .addOption(new Option('--new-vault').hideHelp().implies({ newBackupFolder: true }))
     .option(
       '--new-passphrase',
       'encrypt with this passphrase, although it does not open the newest backup',

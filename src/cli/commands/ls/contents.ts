@@ -1,20 +1,10 @@
-import type { Command } from 'commander';
 import { coreErrors } from '../../../core/errors';
 import { requireCluster } from '../../configuration';
-import type { Cli, WithCli } from '../../cli';
+import type { Cli } from '../../cli';
 import { resolveClusterSecrets } from '../../secrets';
 import { contentsSheet } from '../../../sheets/contents';
 import { warningsOf } from '../../../sheets/row';
 import { programCall } from '../../terminal/programCall';
-
-export function contentsCommand(program: Command, withCli: WithCli): void {
-  program
-    .command('contents')
-    .description('list what runs in a cluster; for Consul, use "ls" on a backup')
-    .argument('<cluster>', 'name of a cluster of the configuration')
-    .argument('[id]', 'list the objects in this row, such as namespace/shop')
-    .action(withCli<object>((cli, [name = '', id]) => printLiveContents(cli, name, id)));
-}
 
 /** Lists what runs in a cluster now. */
 export async function printLiveContents(cli: Cli, name: string, id?: string): Promise<void> {

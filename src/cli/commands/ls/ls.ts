@@ -70,7 +70,7 @@ function isDump({ path, kind, rowCount }: ContentsEntry): boolean {
   return isDumpId(path) && kind !== 'folder' && rowCount === undefined;
 }
 
-/** Returns an entry with its released member names. */
+/** Returns an entry with its documented member names. */
 function entryDocument({ objectCount, rowCount, ...entry }: ContentsEntry): object {
   return { ...entry, things: objectCount, rows: rowCount?.rows, isEstimate: rowCount?.isEstimate };
 }

@@ -3,6 +3,7 @@ import { newPassphraseProblem, previousValuesVariable } from '../../../core/conf
 import { coreErrors } from '../../../core/errors';
 import { applicableEntries } from '../../../core/model/sheet';
 import * as journey from '../../../flows/encryption/changePassphrase';
+import { hasScheduleWithEarlierFile } from '../../../host/environment/earlierSecretFiles';
 import { findInstalledAgent } from '../../../host/environment/installedAgent';
 import { readSecretStore } from '../../../host/environment/secretStore';
 import { storedSecretsFile } from '../../../host/environment/userFolders';
@@ -12,8 +13,6 @@ import {
 } from '../../../runtime/secrets/environmentSecret';
 import { loadedVariables } from '../../../runtime/secrets/loadedVariables';
 import { readAgentSecrets, storePassphrase } from '../../../servers/agentSecrets';
-import { restartServiceWhenIdle } from '../../../servers/agentService';
-import { programFile } from '../../agent/programFile';
 import { isAgentPod } from '../../agent/startSchedules';
 import type { Cli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
@@ -21,6 +20,7 @@ import type { EncryptOptions } from '../../encryptFiles';
 import { clustersThatRefuse } from '../../init/serverSecrets';
 import { passphraseVariable } from '../../passphraseAdvice';
 import { readSecretVariable, requireSystem } from '../../secrets';
+import { setupCommand } from '../../terminal/laptop';
 import { terminalDialog } from '../../terminal/terminalDialog';
 
 /**
@@ -85,7 +85,7 @@ export async function changePassphrase(
   cli.out.note(
     `It is stored with the previous ones in ${storedSecretsFile(configFile)}, which only you can read.`,
   );
-  await reachSchedules(cli, config.file, variable);
+  await reportUnreachedSchedules(cli, config.file, variable);
   return clusters;
 }
 
@@ -128,17 +128,19 @@ function requireGiven({ out }: Cli, value: string | undefined, variable: string)
   return value;
 }
 
-async function reachSchedules(cli: Cli, file: string, variable: string): Promise<void> {
+async function reportUnreachedSchedules(cli: Cli, file: string, variable: string): Promise<void> {
+  const { env, laptop } = cli.terminal;
   const userConfigFile = (await cli.services.folders()).configFile;
-  const agent = await findInstalledAgent(file, { userConfigFile, env: cli.terminal.env });
+  const agent = await findInstalledAgent(file, { userConfigFile, env });
   if (agent === undefined) return;
-  if (!agent.secrets.has(variable) || agent.definition.includes(`LoadCredential=${variable}:`)) {
+  const report = (next: string) => {
     cli.out.alert(
-      "The agent's service has its own secrets, and may still use the previous passphrase. Run this command as its user, or change its credentials.",
+      `The schedules have their own secrets, and may still use the previous passphrase. ${next}`,
     );
     cli.outcome.exit ||= EXIT.incomplete;
-  }
-  // It may run an earlier release, which reads its secrets only at its start.
-  else if (agent.definition.includes('EnvironmentFile='))
-    restartServiceWhenIdle([process.execPath, await programFile()]);
+  };
+  if (!agent.secrets.has(variable) || agent.definition.includes(`LoadCredential=${variable}:`))
+    report("Run this command as the user of the agent's service, or change its credentials.");
+  else if (await hasScheduleWithEarlierFile(userConfigFile))
+    report(`Run "${setupCommand(laptop)}" for each configuration that has schedules.`);
 }

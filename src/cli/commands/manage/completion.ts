@@ -56,7 +56,10 @@ export function completionCommand(program: Command, withCli: WithCli): void {
         return Promise.resolve();
       }),
     );
-  if (program.parent !== null) return;
+}
+
+/** Adds the hidden command that the scripts call. */
+export function completeCommand(program: Command, withCli: WithCli): void {
   const complete = program.command('complete', { hidden: true });
   complete.argument('[words...]').action(
     withCli<object>(async (cli, [words]) => {

@@ -38,20 +38,11 @@ export function deleteCommand(program: Command, withCli: WithCli): void {
     withCli<Options>(async (cli, [text = ''], options) => {
       if (!options.dryRun) assertCanConfirm(cli, options.yes, 'Deleting a backup');
       const named = await findOnNamedPlatform(cli, text, options, 'remove');
-      await confirmAndDeleteBackup(cli, named ?? (await findAnyBackup(cli, text)), options);
+      const found = named ?? (await findAnyBackup(cli, text));
+      if ('hosted' in found) await deleteOnPlatform(cli, found, options);
+      else await deleteInBackupFolder(cli, found, options);
     }),
   );
-}
-
-/** Shows what will be deleted, asks for confirmation, and deletes a backup from its backup folder or platform. */
-export function confirmAndDeleteBackup(
-  cli: Cli,
-  found: ListedBackup | FoundHosted,
-  options: Options,
-): Promise<void> {
-  return 'hosted' in found
-    ? deleteOnPlatform(cli, found, options)
-    : deleteInBackupFolder(cli, found, options);
 }
 
 async function deleteOnPlatform(cli: Cli, found: FoundHosted, options: Options): Promise<void> {

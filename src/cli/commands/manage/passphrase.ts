@@ -1,4 +1,4 @@
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import type { PassphraseTestResult } from '../../../runtime/calls/passphraseOperations';
 import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import { configErrors } from '../../../core/config/configErrors';
@@ -32,7 +32,6 @@ import { terminalCaller } from '../../init/terminalCaller';
 interface Options extends EncryptOptions {
   change?: boolean;
   encryptAgain?: boolean;
-  encryptExisting?: boolean;
   newRepository?: boolean;
   turnOn?: boolean;
 }
@@ -54,7 +53,6 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
       '--encrypt-again',
       'bring all backups and their copies to the configured passphrase or public keys',
     )
-    .addOption(new Option('--encrypt-existing').hideHelp())
     .option(
       '--new-repository',
       'store later incremental backups in a new repository, which no previous passphrase opens',
@@ -67,8 +65,7 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
     .option('--yes', 'with --encrypt-again: do not ask for confirmation')
     .action(
       withCli<Options>(async (cli, [name = ''], options) => {
-        const { encryptAgain, encryptExisting, newRepository, turnOn, yes } = options;
-        const encrypts = encryptAgain === true || encryptExisting === true;
+        const { encryptAgain: encrypts = false, newRepository, turnOn, yes } = options;
         if (encrypts) assertCanConfirm(cli, yes, 'Encrypting backups');
         const before = requireCluster(await cli.configuration(), name);
         const config = turnOn ? await turnOnPassphrase(cli, before) : before;

@@ -253,7 +253,7 @@ async function dayEnds(texts: readonly string[], now: Date): Promise<Date[]> {
   });
 }
 
-/** Returns a backup of the forecast with the names that `--json` was released with. */
+/** Returns a backup of the forecast with the documented names of `--json`. */
 function forecastDocument({ keptBy, keepReasons, ...backup }: ForecastBackup) {
   return { ...backup, heldBy: keptBy, holds: keepReasons };
 }

@@ -5,7 +5,7 @@ import { fromErrorInfo } from '../../../core/errors';
 import type { Table } from '../../../core/model/sheet';
 import { counted } from '../../../text/figures';
 import { utcTimeText } from '../../../text/terminal';
-import type { Cli, WithCli } from '../../cli';
+import type { Cli } from '../../cli';
 import { requireCluster } from '../../configuration';
 import { folderErrorOf, listStoredBackups, unknownTexts } from '../../lookup/allBackups';
 import type { ClusterBackups } from '../../lookup/lookupTypes';
@@ -17,7 +17,7 @@ import { programCall } from '../../terminal/programCall';
 export interface AcknowledgeOptions {
   yes?: boolean;
   always?: boolean;
-  undo?: boolean;
+  reportAgain?: boolean;
   cause?: string;
 }
 
@@ -29,35 +29,16 @@ interface LostBackup {
   copies: string[];
 }
 
-export function acknowledgeCommand(program: Command, withCli: WithCli): void {
-  const command = program
-    .command('acknowledge')
-    .description(
-      'accept that backups have vanished, or that data is gone or not backed up, and stop reporting it',
-    )
-    .argument('<cluster>', 'name of a cluster of the configuration')
-    .argument(
-      '[objects...]',
-      'IDs as in "status", with * for any text; default: the vanished backups',
-    );
-  withAcknowledgeOptions(command).action(
-    withCli<AcknowledgeOptions>((cli, args, options) => {
-      const [name = '', ...places] = args.flat();
-      return acknowledge(cli, name, places, options);
-    }),
-  );
-}
-
 export function withAcknowledgeOptions(command: Command): Command {
   return command
     .addOption(
       new Option(
         '--always',
         'with --acknowledge: such a loss is normal for this data, so do not report it again',
-      ).conflicts('undo'),
+      ).conflicts('reportAgain'),
     )
     .option('--cause <cause>', 'with --acknowledge: only this cause, if an ID has several')
-    .option('--undo', 'with --acknowledge: report these again')
+    .option('--report-again', 'with --acknowledge: end the acknowledgement of these')
     .option('--yes', 'do not ask for confirmation');
 }
 
@@ -66,17 +47,20 @@ export async function acknowledge(
   cli: Cli,
   name: string,
   places: readonly string[],
-  { yes, always, undo, cause }: AcknowledgeOptions,
+  { yes, always, reportAgain, cause }: AcknowledgeOptions,
 ): Promise<void> {
   const { out } = cli;
   const config = requireCluster(await cli.configuration(), name);
   if (places.length > 0) {
-    const how = undo ? 'undo' : always ? 'always' : 'once';
+    const how = reportAgain ? 'undo' : always ? 'always' : 'once';
     return acknowledgePlaces(cli, config, places, { how, yes, cause });
   }
-  if (always ?? undo ?? cause !== undefined) {
+  if (always ?? reportAgain ?? cause !== undefined) {
     const next = `To see the IDs, run "${programCall()} status ${name}".`;
-    throw cliErrors.usage({ message: '--cause, --always and --undo need at least one ID.', next });
+    throw cliErrors.usage({
+      message: '--cause, --always and --report-again need at least one ID.',
+      next,
+    });
   }
   const list = await listStoredBackups(cli, config, { locations: 'always', isPatient: true });
   const failure = folderErrorOf(list);

@@ -12,7 +12,7 @@ import { judgeCluster } from '../../lookup/clusterVerdict';
 import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
 import { programCall } from '../../terminal/programCall';
 
-/** `acknowledge CLUSTER ID…`. @throws `cli.usage` if an ID has nothing to acknowledge */
+/** `repair CLUSTER --acknowledge ID…`. @throws `cli.usage` if an ID has nothing to acknowledge */
 export async function acknowledgePlaces(
   cli: Cli,
   config: ClusterConfig,

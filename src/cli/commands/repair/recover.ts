@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { coreErrors } from '../../../core/errors';
 import { collectPairs } from '../../options/restoreChoices';
 import { type KeyOptions, withKeyOptions, withKeys } from '../../options/keys';
-import type { Cli, WithCli } from '../../cli';
+import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
 import { promptLine, confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
@@ -15,16 +15,6 @@ export interface RecoverOptions extends KeyOptions {
   answer?: [string, string][];
   answerEnv?: [string, string][];
   yes?: boolean;
-}
-
-export function recoverCommand(program: Command, withCli: WithCli): void {
-  const command = program
-    .command('recover')
-    .description('recover a cluster that has lost its quorum or is sealed, step by step')
-    .argument('<cluster>', 'name of a cluster of the configuration');
-  withRecoverOptions(command).action(
-    withCli<RecoverOptions>((cli, [name = ''], options) => recover(cli, name, options)),
-  );
 }
 
 export function withRecoverOptions(command: Command): Command {
@@ -46,10 +36,7 @@ export function withRecoverOptions(command: Command): Command {
 /** Runs the step that the options name, and prints all steps. */
 export async function recover(cli: Cli, name: string, options: RecoverOptions): Promise<void> {
   const { out, context } = await withKeys(cli, options);
-  const { step: id, yes, answer = [], answerEnv = [] } = options;
-  if (id === undefined && answer.length + answerEnv.length > 0) {
-    throw cliErrors.usage({ message: '--answer needs --step.', next: 'Add --step ID.' });
-  }
+  const { step: id, yes } = options;
   const cluster = await resolveClusterSecrets(cli, requireCluster(await cli.configuration(), name));
   const operations = await cli.operations();
   const before = await operations.recovery({ cluster }, context);

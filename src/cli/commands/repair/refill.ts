@@ -9,7 +9,7 @@ import {
   repairsText,
 } from '../../../core/operations/refill/refillPlan';
 import { bytesText, counted, listText } from '../../../text/figures';
-import type { Cli, WithCli } from '../../cli';
+import type { Cli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { assertAllClustersValid, requireCluster } from '../../configuration';
 import { unknownTexts } from '../../lookup/allBackups';
@@ -37,18 +37,6 @@ interface RefillDocument {
   failed: { id: string; error: { code: string; message: string; next: string } }[];
   /** The addresses of the locations and copies that could not be read. */
   unknown: string[];
-}
-
-export function refillCommand(program: Command, withCli: WithCli): void {
-  const command = program
-    .command('refill')
-    .description(
-      'download lost and damaged backups from their copies into the backup folder; replaces nothing that is intact',
-    )
-    .argument('[cluster]', 'download only the backups of this cluster');
-  withRefillOptions(command).action(
-    withCli<RefillOptions>((cli, [name], options) => refill(cli, name, options)),
-  );
 }
 
 export function withRefillOptions(command: Command): Command {

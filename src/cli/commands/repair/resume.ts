@@ -7,7 +7,7 @@ import { needsWayOut } from '../../../core/model/needsWayOut';
 import { endUnfinishedRestore } from '../../../flows/restore/endUnfinishedRestore';
 import type { Way } from '../../../runtime/messages/planMessages';
 import { keepRisk, keptThings } from '../../../sheets/unfinished';
-import type { Cli, WithCli } from '../../cli';
+import type { Cli } from '../../cli';
 import { requireCluster } from '../../configuration';
 import { copyNewBackups } from '../../copyNewBackups';
 import { withDecryptionOptions } from '../../lookup/source';
@@ -35,16 +35,6 @@ interface ResumeDocument {
   restores?: object[];
 }
 
-export function resumeCommand(program: Command, withCli: WithCli): void {
-  const command = program
-    .command('resume')
-    .description('clean up after an interrupted run; finish an unfinished restore, or go back')
-    .argument('<cluster>', 'name of a cluster of the configuration');
-  withResumeOptions(command).action(
-    withCli<ResumeOptions>((cli, [name = ''], options) => resume(cli, name, options)),
-  );
-}
-
 export function withResumeOptions(command: Command): Command {
   command
     .option('--finish', 'finish an unfinished restore')
@@ -62,7 +52,7 @@ export function withResumeOptions(command: Command): Command {
     .option('--yes', 'do not ask for confirmation')
     .option('--no-safety-backup', 'do not make a safety backup first')
     .option(
-      '--patch <file>',
+      '--kustomize <file>',
       'with --finish: the patches that the restore was begun with',
       parsePatchFile,
     )

@@ -43,7 +43,7 @@ export class WayOutRestores {
 
   async run(step: WayOut, steps: readonly WayOut[]): Promise<void> {
     const { cli, cluster, options } = this;
-    const { patch: file, dryRun, yes } = options;
+    const { kustomize: file, dryRun, yes } = options;
     const mayHavePatch = ({ choices, recordId }: WayOut) => choices.patch ?? recordId;
     if (file !== undefined && !steps.some(mayHavePatch)) throw noPatchesError();
     this.#payloads ??= await readSecretValues(cli, options, { canAsk: !dryRun && !yes });
@@ -116,7 +116,7 @@ function askingOnce(cli: Cli): Cli {
 function noPatchesError(): Error {
   return cliErrors.usage({
     message: 'The record of the unfinished restore has no patches for this way out.',
-    next: `Remove --patch, or use "${actionCommand('restore')}" with --patch and --conflict replace.`,
+    next: `Remove --kustomize, or use "${actionCommand('restore')}" with --kustomize and --conflict replace.`,
   });
 }
 

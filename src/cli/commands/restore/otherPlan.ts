@@ -23,7 +23,6 @@ export function otherPlanArguments(
     ['--except', choices.except],
     // Without a policy, the next plan asks about a table that differs.
     ['--conflict', [...(conflict === 'skip' ? [] : [conflict]), ...pairsOf(choices.conflicts)]],
-    ['--conflict-of', []],
     ['--rename', pairsOf(choices.rename)],
     ['--into', into === undefined ? [] : [into]],
     ['--answer', pairsOf(answers)],

@@ -68,7 +68,7 @@ interface RestoreRequest {
   document?: { source: SourceDocument };
   /** The token for the check after the restore, if the backup replaces the cluster's tokens. */
   checkToken?: string | undefined;
-  /** Set for a step of `resume`, which prints one document for all steps. Its choices were stored, not typed. */
+  /** Set for a step of `repair`, which prints one document for all steps. Its choices were stored, not typed. */
   step?: { report: (document: object) => void };
 }
 

@@ -4,16 +4,14 @@ import type { InspectedFile, KeysQuery } from '../../../core/ports';
 import type { Sheet } from '../../../core/model/sheet';
 import { fileSheet } from '../../../sheets/fileSheet';
 import { cliErrors } from '../../cliErrors';
-import type { Cli, WithCli } from '../../cli';
+import type { Cli } from '../../cli';
 import {
   type DecryptionOptions,
   resolveSource,
   resolveSourceDecryption,
-  SOURCE_HELP,
   sourceDocument,
   withDecryptionOptions,
 } from '../../lookup/source';
-import { BackupArgument } from '../../options/atOption';
 
 export interface InspectOptions extends DecryptionOptions {
   format?: 'pretty' | 'json';
@@ -24,16 +22,6 @@ export interface InspectOptions extends DecryptionOptions {
 
 /** Consul's own default for `-kvdepth`. */
 const DEFAULT_DEPTH = 2;
-
-export function inspectCommand(program: Command, withCli: WithCli): void {
-  const command = program
-    .command('inspect')
-    .description('summarize the contents of a backup')
-    .addArgument(new BackupArgument('<source>', SOURCE_HELP));
-  withInspectOptions(command).action(
-    withCli<InspectOptions>((cli, [text = ''], options) => inspect(cli, text, options)),
-  );
-}
 
 export function withInspectOptions(command: Command): Command {
   return withDecryptionOptions(

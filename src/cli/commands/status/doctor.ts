@@ -1,4 +1,3 @@
-import type { Command } from 'commander';
 import { counted } from '../../../text/figures';
 import { queryClusterStatuses } from '../../lookup/clusterStatuses';
 import { judgeCluster } from '../../lookup/clusterVerdict';
@@ -7,29 +6,14 @@ import { isCronStoppedFor, withLiveFindings } from '../../doctor/liveVerdict';
 import { lookForCopies } from '../../doctor/lookForCopies';
 import { checkCluster } from '../../doctor/checkCluster';
 import type { Check } from '../../doctor/check';
-import type { Cli, WithCli } from '../../cli';
+import type { Cli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { invalidConfigError, configuredBackupFolders, requireCluster } from '../../configuration';
 import { checkBackupFolder } from '../../doctor/checkBackupFolder';
 import { printable } from '../../../text/escape';
 import { findDamage } from '../../doctor/checkRestore';
-import { parsePositiveInteger } from '../../options/optionValues';
-
-interface Options {
-  timeout: number;
-}
 
 const STATE_LABELS = { ok: 'ok  ', warning: 'WARN', bad: 'BAD ' } as const;
-
-export function doctorCommand(program: Command, withCli: WithCli): void {
-  program
-    .command('doctor')
-    .description(
-      'check the configuration, backup folders, connections, backups and copies, and suggest fixes',
-    )
-    .option('--timeout <seconds>', 'how long to wait for each cluster', parsePositiveInteger, 10)
-    .action(withCli<Options>((cli, _, { timeout }) => checkEverything(cli, undefined, timeout)));
-}
 
 /** `status --deep`. @param name default: all clusters */
 export async function checkEverything(

@@ -49,12 +49,12 @@ export function printUndoResult(
   else out.sheet(forms.complete());
 }
 
-/** Returns a plan with its released members. JSON leaves out those that are undefined. */
+/** Returns a plan with its documented members. JSON leaves out those that are undefined. */
 function planDocument({ requested, changes, ...plan }: UndoPlan): object {
   return { ...plan, source: undefined, choices: requested, changes: changes.map(changeDocument) };
 }
 
-/** The released values of a change's `code`. A cluster type's own code is printed as `blocker`. */
+/** The documented values of a change's `code`. A cluster type's own code is printed as `blocker`. */
 const UNDO_CODES = ['otherKind', 'notCovered', 'refused'];
 
 function changeDocument(change: UndoChange): object {

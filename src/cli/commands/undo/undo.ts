@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { STDIN } from '../../../runtime/storage/stdinSource';
 import { fromErrorInfo } from '../../../core/errors';
 import { NOW } from '../../../core/operations/undo/undoResult';
@@ -77,8 +77,6 @@ export function undoCommand(program: Command, withCli: WithCli): void {
         'skip or replace an object that was changed again; repeatable (default: skip)',
       ),
     )
-    .addOption(new Option('--overwrite <path>').argParser(collectValues).hideHelp())
-    .addOption(new Option('--overwrite-all').hideHelp())
     .option('--accept <code>', 'continue despite this blocker; repeatable', collectValues)
     .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
     .option('--dry-run', 'show the plan, then exit')

@@ -13,18 +13,15 @@ export interface UndoOptions extends Pick<ChoiceOptions, 'accept' | 'answer' | '
   /** Not a flag: it is set for going back from a restore. */
   isExact?: boolean;
   except?: string[];
-  overwrite?: string[];
-  overwriteAll?: boolean;
 }
 
 export function undoDecisions(options: UndoOptions): Decisions {
-  const { accept, answer, conflict, overwrite = [], overwriteAll } = options;
-  const overwritten = Object.fromEntries(overwrite.map((path) => [path, 'replace' as const]));
+  const { accept, answer, conflict } = options;
   return defined({
     accept,
     answers: answer && Object.fromEntries(answer),
-    conflict: conflict?.all ?? (overwriteAll ? ('replace' as const) : undefined),
-    conflicts: { ...overwritten, ...conflict?.byPath },
+    conflict: conflict?.all,
+    conflicts: { ...conflict?.byPath },
   });
 }
 
@@ -47,13 +44,12 @@ export function toUndoChoices(options: UndoOptions, decided = undoDecisions(opti
 
 /** Returns the options for a first plan, which shows what each path stands for. */
 export function withUsualSpellings(options: UndoOptions): UndoOptions {
-  const { only, except, overwrite, conflict } = options;
+  const { only, except, conflict } = options;
   const policies = Object.entries(conflict?.byPath ?? {});
   const byPath = Object.fromEntries(policies.map(([path, to]) => [usualSpelling(path), to]));
   return {
     ...options,
     ...defined({ only: only?.map(usualSpelling), except: except?.map(usualSpelling) }),
-    overwrite: (overwrite ?? []).map(usualSpelling),
     conflict: { ...conflict, byPath },
   };
 }
@@ -68,11 +64,9 @@ export async function withKnownPaths(
   options: UndoOptions,
   { changes, to }: UndoPlan,
 ): Promise<UndoOptions> {
-  const { only, except, overwrite = [], conflict } = withUsualSpellings(options);
+  const { only, except, conflict } = withUsualSpellings(options);
   const policies = Object.entries(conflict?.byPath ?? {});
-  const named = [only, except, overwrite, policies.map(([path]) => path)].flatMap(
-    (paths) => paths ?? [],
-  );
+  const named = [only, except, policies.map(([path]) => path)].flatMap((paths) => paths ?? []);
   const all = changes.map(({ path }) => path);
   const spellings = new Set(named.flatMap((path) => [path, otherSpelling(path)]));
   const known = new Set(
@@ -109,7 +103,6 @@ export async function withKnownPaths(
   return {
     ...options,
     ...defined({ only: chosen, except: leftOut }),
-    overwrite: overwrite.flatMap(pathsAt),
     conflict: { ...conflict, byPath },
   };
 }

@@ -1,4 +1,3 @@
-import type { Command } from 'commander';
 import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
 import type { HostedRef } from '../../../core/model/model';
@@ -7,7 +6,7 @@ import { terminalDialog } from '../../terminal/terminalDialog';
 import { countedObjects } from '../../../text/terminal';
 import { withKeys } from '../../options/keys';
 import { cliErrors, EXIT } from '../../cliErrors';
-import type { Cli, WithCli } from '../../cli';
+import type { Cli } from '../../cli';
 import { findHostedBackup, resolveHostedCluster, hostedRefOf } from '../../lookup/hostedBackups';
 import { startedText } from '../../../sheets/databases';
 import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
@@ -17,25 +16,11 @@ import {
   type ResolvedSource,
   resolveSource,
   resolveSourceDecryption,
-  withDecryptionOptions,
 } from '../../lookup/source';
 import { assertRestorePossible } from '../restore/runRestore';
-import { type RehearseOptions, withRehearseOptions } from './rehearseOptions';
+import type { RehearseOptions } from './rehearseOptions';
 import { planForms } from '../../../sheets/printedPlan';
-import { BackupArgument } from '../../options/atOption';
 import { actionCommand } from '../../terminal/programCall';
-
-export function rehearseCommand(program: Command, withCli: WithCli): void {
-  const command = program
-    .command('rehearse')
-    .description('test a restore: restore a backup into a temporary system and compare the result')
-    .addArgument(
-      new BackupArgument('<backup>', 'a backup, or a cluster for its newest restorable backup'),
-    );
-  withDecryptionOptions(withRehearseOptions(command)).action(
-    withCli<RehearseOptions>((cli, [text = ''], options) => rehearse(cli, text, options)),
-  );
-}
 
 /** Restores a backup into a temporary system, and prints the result. */
 export async function rehearse(cli: Cli, text: string, options: RehearseOptions): Promise<void> {
@@ -44,7 +29,7 @@ export async function rehearse(cli: Cli, text: string, options: RehearseOptions)
     await rehearseOnPlatform(cli, source, options);
     return;
   }
-  if (options.dryRun && options.restore) {
+  if (options.dryRun) {
     throw cliErrors.usage({
       message: '--dry-run is only for backups on a platform.',
       next: 'Remove it: a rehearsal does not change your cluster.',

@@ -3,8 +3,6 @@ import type { DecryptionOptions } from '../../lookup/source';
 import { type KeyOptions, withKeyOptions } from '../../options/keys';
 
 export interface RehearseOptions extends DecryptionOptions, KeyOptions {
-  /** Absent under the released name of the command. */
-  restore?: boolean;
   dryRun?: boolean;
   remove?: string;
 }

@@ -30,6 +30,7 @@ import { type RehearseOptions, withRehearseOptions } from './rehearseOptions';
 import { BackupArgument } from '../../options/atOption';
 
 interface Options extends RehearseOptions {
+  restore?: boolean;
   due?: boolean;
   copies?: boolean;
   all?: boolean;

@@ -35,7 +35,7 @@ export interface PruneItem {
   label?: string;
   /** As in `RetentionDecision`. */
   keep: boolean;
-  /** `RetentionDecision.keptBy`, under the name that `--json` was released with. */
+  /** `RetentionDecision.keptBy`, under its documented name in `--json`. */
   holds: readonly string[];
   why: string;
 }

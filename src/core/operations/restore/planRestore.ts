@@ -60,7 +60,7 @@ export async function planRestore<Source extends StoredSource | HostedRef>(
   if (choices.patch && deps.definition.capabilities.patches !== true) {
     throw coreErrors.unsupported({
       message: `A restore of ${deps.definition.title} can't apply patches.`,
-      next: 'Remove --patch.',
+      next: 'Remove --kustomize.',
     });
   }
   const fileOrRef: StoredSource | HostedRef = source;

@@ -6,6 +6,7 @@ import { isActiveChange } from '../../../core/model/restoreChoices';
 import type { ItemisedRequest, UndoOutcome } from '../../../core/ports';
 import { defined } from '../../../core/util/defined';
 import { groupBy } from '../../../core/util/groups';
+import { counted, countText } from '../../../text/figures';
 import {
   type ComparedObject,
   impossibleChange,
@@ -148,7 +149,7 @@ function compareKey(saved: KeySummary | undefined, live: LiveKey | undefined): C
   const differences = [
     ...(now.digest === saved.digest
       ? []
-      : [`value: ${now.bytes} bytes now, ${saved.bytes} in the backup`]),
+      : [`value: ${counted(now.bytes, 'byte')} now, ${countText(saved.bytes)} in the backup`]),
     ...(now.flags === saved.flags ? [] : ['flags']),
   ];
   return { index, same: differences.length === 0, differences, ...lock };

@@ -4,7 +4,7 @@ import type { SwarmManifest } from '../archive/layout';
 
 /** A backup of some members of a stack does not show what the stack was, so it offers no rollback. */
 export function stackRestoreActions(name: string, only: SwarmManifest['only']): Action[] {
-  const on = `stack:${name}`;
+  const on = `stack/${name}`;
   const isWhole = only?.some((chosen) => chosen.kind === 'stack' && chosen.name === name) ?? true;
   return applicableEntries([
     isWhole && {

@@ -14,8 +14,6 @@ import { askRegistry } from '../engine/registry';
 
 export const IMAGE_ADVICE =
   'Set "relayImage" to an image of Node.js that each node has or can pull.';
-/** The default of version 1.0. A swarm without a registry may have only this image. */
-const FORMER_IMAGE = 'node:24-alpine';
 const REGISTRY_SECONDS = 20;
 const PURPOSE = 'find the image of the relay';
 
@@ -37,15 +35,13 @@ interface Lookup {
 /** Returns the name by which all nodes run the relay, and pulls that image to the manager if it lacks it. */
 export async function ensureRelayImage(choice: ImageChoice, lookup: Lookup): Promise<string> {
   const { manager, signal } = lookup;
-  const isOnManager = (name: string) =>
-    isFound(manager.json(`/images/${name}/json`, { purpose: PURPOSE, signal }));
   const image = await withDigest(choice, lookup);
-  if (await isOnManager(image)) return image;
+  if (await isFound(manager.json(`/images/${image}/json`, { purpose: PURPOSE, signal })))
+    return image;
   try {
     await pullImage(manager, image, { signal, progress: () => undefined });
     return image;
   } catch (cause) {
-    if (image === RELAY_IMAGE && (await isOnManager(FORMER_IMAGE))) return FORMER_IMAGE;
     throw new Error(`${messageOf(cause)}. ${IMAGE_ADVICE}`, { cause });
   }
 }

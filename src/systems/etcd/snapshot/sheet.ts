@@ -77,7 +77,7 @@ function namespaceTable(keys: readonly Revision[]): Table {
   );
   const rows = names
     .sort()
-    .map((name) => ({ cells: [name], actions: [restoreOnlyAction(name, `namespace:${name}`)] }));
+    .map((name) => ({ cells: [name], actions: [restoreOnlyAction(name, `namespace/${name}`)] }));
   return tableOf('namespace', ['Name'], rows);
 }
 

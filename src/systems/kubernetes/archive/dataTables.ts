@@ -41,9 +41,7 @@ export function dataTables(
 ): Table[] {
   const nameOf = (id: string) => id.slice(id.indexOf('/') + 1);
   const buttons = (id: string, folder: string) =>
-    isIntact
-      ? [browseAction(nameOf(id), folder), restoreOnlyAction(nameOf(id), id.replace('/', ':'))]
-      : [];
+    isIntact ? [browseAction(nameOf(id), folder), restoreOnlyAction(nameOf(id), id)] : [];
   const hasLeftOut = volumes.some(({ excluded }) => excluded);
   const columns = ['Claim', FILES, SIZE, 'Consistency', ...(hasLeftOut ? ['Left out'] : [])];
   const volumeRows = volumes.map(

@@ -19,7 +19,7 @@ import { folderOf } from '../objects/paths';
 import { dataTables, listData } from './dataTables';
 import type { Overview, StoredRelease } from './overview';
 
-/** The page of a backup, and the output of `inspect`. Of a damaged file, it shows what comes before the damage. */
+/** The page of a backup, and the output of `show --contents`. Of a damaged file, it shows what comes before the damage. */
 export function describeBackup(
   { reader: { header, summary }, overview }: KubernetesChecker,
   { report, manifest, error }: ReadBackup,
@@ -114,7 +114,7 @@ function browse(name: string, folder: string): Action {
 function namespaceTable({ namespaces }: Overview, isIntact: boolean): Table {
   const rows = [...namespaces].map(([name, { count, bytes }]) => ({
     cells: [name, count, bytes],
-    actions: isIntact ? [restoreOnlyAction(name, `namespace:${name}`)] : [],
+    actions: isIntact ? [restoreOnlyAction(name, `namespace/${name}`)] : [],
     open: isIntact && count > 0 ? browse(name, `namespace/${name}/`) : undefined,
   }));
   return { ...sizeTable('namespace', ['Namespace', 'Objects'], rows), sortBy: 0 };
@@ -126,7 +126,7 @@ function releaseTable({ releases }: Overview, isIntact: boolean): Table {
     const objects = { text: countText(count), value: count, lines: objectLines(release) };
     return {
       cells: [name, namespace, objects],
-      actions: isIntact ? [restoreOnlyAction(name, `release:${namespace}/${name}`)] : [],
+      actions: isIntact ? [restoreOnlyAction(name, `release/${namespace}/${name}`)] : [],
     };
   });
   const table = tableOf('release', ['Release', 'Namespace', 'Objects'], rows);

@@ -41,7 +41,7 @@ function releasePathOf({ ref, object }: SourceObject): string | undefined {
 /**
  * Verifies a backup, and returns the selected objects with what they need, or lose when they are deleted.
  *
- * @param only paths of objects or folders, and `release:NAMESPACE/NAME`. Default: everything
+ * @param only paths of objects or folders, and `release/NAMESPACE/NAME`. Default: everything
  * @param except the same, as text
  * @param needed objects that are only created if they are missing
  */

@@ -13,7 +13,7 @@ import { figure, listNotice } from '../../shared/sheetParts';
 import { keyRemarks, nomadFactsOf, type NomadFacts } from './facts';
 import { firstVersionOf } from './recordTypes';
 
-/** The page of a snapshot, and the output of `inspect`. */
+/** The page of a snapshot, and the output of `show --contents`. */
 export function describeSnapshot(read: ReadBackup): Description {
   const { report, manifest, error } = read;
   const { counts, identity, notUnderstood } = report;

@@ -33,7 +33,7 @@ function describeExport(
         const name = id.slice(kind.length + 1);
         const actions = [
           kind === 'mount' && browseAction(name, id),
-          restoreOnlyAction(name, `${kind}:${name}`),
+          restoreOnlyAction(name, `${kind}/${name}`),
         ];
         return { cells: [name, tables, bytes], actions };
       });

@@ -16,7 +16,7 @@ import { vaultFactsOf } from './facts';
 
 const TERMINAL_ROWS = 50;
 
-/** The page of a snapshot, and the output of `inspect`: what is readable without keys. */
+/** The page of a snapshot, and the output of `show --contents`: what is readable without keys. */
 export function describeSnapshot({ list }: VaultChecker, read: ReadBackup): Description {
   const { report, manifest, error } = read;
   const facts = vaultFactsOf(report);

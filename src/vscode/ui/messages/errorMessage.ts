@@ -3,7 +3,6 @@ import type { Notice } from '../../../core/model/sheet';
 import type { ErrorInfo } from '../../../core/errors';
 import { type Message, messageFrom } from './message';
 import type { CommandButton } from './notify';
-import { fixForError } from '../../../core/errorFixes';
 import type { FixType } from '../../../core/fixAction';
 import { FIX_BUTTONS, paletteTitle } from './fixButtons';
 
@@ -42,7 +41,7 @@ export function errorMessage(
 
 /** Returns the command that helps with an error, if trying again is not enough. */
 export function nextStepOf(error: Shown): CommandButton | undefined {
-  const action = fixForError(error) ?? adviceOf(error).find((part) => part.action)?.action;
+  const action = error.fix ?? adviceOf(error).find((part) => part.action)?.action;
   const button = action && FIX_BUTTONS[action];
   return button && [button.title, button.command];
 }

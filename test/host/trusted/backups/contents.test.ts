@@ -101,7 +101,7 @@ describe('Browsing a backup @repeatable', function () {
   };
 
   it('opens the backup page', async () => {
-    await vscode.commands.executeCommand(commands.lookInside, argument());
+    await vscode.commands.executeCommand(commands.openBackup, argument());
     const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
     assert.ok(input instanceof vscode.TabInputCustom);
     assert.match(input.uri.path, /^\/prod · /);

@@ -186,17 +186,14 @@ describe('Rows of the Clusters view @repeatable', () => {
     const codes = () => services.policyStatus.of(entry('idle')).lines.map(({ code }) => code);
     await until('it is said', () => codes().includes('notRunning'));
     assert.match(services.statusBar.item.text, /idle: No backup/);
-    const ui = scriptedUi({});
-    services.ui = ui;
+    const { Global } = vscode.ConfigurationTarget;
     try {
-      await vscode.commands.executeCommand(commands.startSchedules);
+      await vscode.workspace.getConfiguration().update(settings.runSchedules, true, Global);
       await until(
         'they run',
         () => services.schedules.isRunning && !codes().includes('notRunning'),
       );
-      assert.match(ui.told.join(), /Schedules run while this editor is open.*in the Background/);
     } finally {
-      const { Global } = vscode.ConfigurationTarget;
       await vscode.workspace.getConfiguration().update(settings.runSchedules, undefined, Global);
     }
     await until('they have ended', () => !services.schedules.isRunning);

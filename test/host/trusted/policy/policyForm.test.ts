@@ -110,12 +110,8 @@ describe('The policy’s form @repeatable', () => {
     await until('the buttons', hasButtons);
   });
 
-  it('takes over a restored tab of the former policy page', async () => {
-    const tab = vscode.window.createWebviewPanel(
-      pageTypes.policy,
-      'Policy: prod',
-      vscode.ViewColumn.One,
-    );
+  it('takes over a restored tab that showed the policy', async () => {
+    const tab = vscode.window.createWebviewPanel(pageTypes.cluster, '', vscode.ViewColumn.One);
     const address = { page: 'policy', cluster: services.store.entries[0]?.key ?? '' } as const;
     await inRestoredTab(tab, address, open);
     assert.equal(tab.title, 'Cluster: prod');

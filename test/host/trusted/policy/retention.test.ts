@@ -3,6 +3,7 @@ import * as vscode from 'vscode';
 import { advise, perCaller } from '../../../../src/core/advice';
 import { coreErrors } from '../../../../src/core/errors';
 import { blocker } from '../../../../src/core/model/planLines';
+import { commands } from '../../../../src/ids';
 import { type ClusterPanel, showPolicyForm } from '../../../../src/vscode/status/clusterPanel';
 import type { Services } from '../../../../src/vscode/services';
 import {
@@ -234,7 +235,7 @@ describe('A platform’s limits in the policy’s form @repeatable', () => {
       backupFolder: './vault',
     };
     await configure(services, { clusters: { plain } });
-    await vscode.commands.executeCommand('clusterBackup.retention.edit', {
+    await vscode.commands.executeCommand(commands.editPolicy, {
       entry: services.store.entries[0],
     });
     await until('the page', () => tabs().some(({ label }) => label === 'Cluster: plain'));

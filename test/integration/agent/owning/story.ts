@@ -132,6 +132,13 @@ export function playYear(
     assert.equal(tests.length, 1);
   });
 
+  // For a schedule of an earlier release, this is the step of the upgrade.
+  event('keeps its secrets when it is set up again', async () => {
+    await machine.asUser('cluster-backup agent start');
+    await site.mailsAbout(TEST_MAIL);
+    await expectQuietNight();
+  });
+
   event('encrypts with all of a new passphrase that has quotes, spaces and "$"', async () => {
     site.settings.passphrase = `it's "kV7 #mQ2x$Lp9" \\n $HOME 100%`;
     await machine.asUser(
@@ -184,12 +191,6 @@ export function playYear(
     await site.consul.startServer(0);
     await site.consul.waitForLeader(PATIENCE.timeoutMs);
     await expectRecovery();
-    await expectQuietNight();
-  });
-
-  event('keeps its secrets when it is set up again', async () => {
-    await machine.asUser('cluster-backup agent start');
-    await site.mailsAbout(TEST_MAIL);
     await expectQuietNight();
   });
 

@@ -6,7 +6,7 @@ import { waitFor } from '../../../programs/wait';
 import type { CliWorkspace } from '../../cli/support/cliWorkspace';
 import type { RunningAgent } from './runningAgent';
 
-/** Runs `doctor`; the result finds the worst check of a subject. */
+/** Runs `status --deep`; the result finds the worst check of a subject. */
 export async function runDoctor(at: CliWorkspace, env: Record<string, string> = {}) {
   const { out } = await at.run(['status', '--deep', '--json'], env);
   const { checks } = JSON.parse(out) as { checks: Check[] };
@@ -14,7 +14,7 @@ export async function runDoctor(at: CliWorkspace, env: Record<string, string> = 
   return (what: string) => checks.find((one) => one.what === what) ?? assert.fail(out);
 }
 
-/** Expects these states of the cluster `prod` in `doctor`, `/healthz` and the metrics. */
+/** Expects these states of the cluster `prod` in `status --deep`, `/healthz` and the metrics. */
 export async function assertReported(
   at: CliWorkspace,
   agent: RunningAgent,

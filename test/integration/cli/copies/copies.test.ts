@@ -251,7 +251,13 @@ describe('Copies on the command line', function () {
       for (let before = -1; before < seen.size;) {
         before = seen.size;
         const isKilled = () => seen.size > before;
-        const { child, result } = at.start(['manage', 'copy', 'prod', '--to', address(way.address)]);
+        const { child, result } = at.start([
+          'manage',
+          'copy',
+          'prod',
+          '--to',
+          address(way.address),
+        ]);
         // The server gets each kind of request once, and the process is killed before it sees the response.
         const when = (method: string, path: string): boolean => {
           const { pathname, searchParams } = new URL(path, way.address);

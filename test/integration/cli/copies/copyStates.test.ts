@@ -98,7 +98,10 @@ describe('The state of copies on the command line', function () {
     const { backups, unreadable } = listed.parse(await at.json(['list', '--at', there]));
     assert.deepEqual([backups.length, unreadable[0]?.error.code], [0, 'vault.newerManifest']);
     assert.match((await at.run(['show', id])).out, /^Copy .*NOT READABLE since/m);
-    assert.match((await at.run(['status', '--deep'])).out, /^WARN {2}prod, copies: .* can't be read/m);
+    assert.match(
+      (await at.run(['status', '--deep'])).out,
+      /^WARN {2}prod, copies: .* can't be read/m,
+    );
 
     const file = await readFile(path);
     await rm(path);

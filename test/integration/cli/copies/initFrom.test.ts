@@ -243,7 +243,10 @@ describe('init --from', function () {
     await old.json(['backup', 'prod']);
     await old.json(['prune', 'prod', '--yes']);
     await rename(old, 'prod', 'live');
-    assert.match((await old.run(['manage', 'copy', 'live'])).err, /were moved to its new name "live"/);
+    assert.match(
+      (await old.run(['manage', 'copy', 'live'])).err,
+      /were moved to its new name "live"/,
+    );
     const { clusters } = z
       .object({ clusters: z.array(z.object({ cluster: z.string(), backups: z.number() })) })
       .parse(await (await machine('new')).json(init(...OPEN)));
@@ -268,7 +271,10 @@ describe('init --from', function () {
     const real = await create(old);
     const stale = await create(test);
     for (const at of [old, test])
-      assert.match(await said(at, 'manage', 'copy', 'prod'), /Another backup folder also copies "prod"/);
+      assert.match(
+        await said(at, 'manage', 'copy', 'prod'),
+        /Another backup folder also copies "prod"/,
+      );
 
     const at = await machine('new');
     const both = new RegExp(`2 backup folders .* backup ${real} .* recovered .* backup ${stale}`);

@@ -80,7 +80,9 @@ describe('The backups of a cluster with copies', function () {
     };
     assert.equal(await chosen('lost', lose), '2026-01-03');
     assert.equal(
-      await chosen('deleted', (at, { manifest }) => at.json(['manage', 'delete', manifest.id, '--yes'])),
+      await chosen('deleted', (at, { manifest }) =>
+        at.json(['manage', 'delete', manifest.id, '--yes']),
+      ),
       '2026-01-01',
     );
   });
@@ -108,7 +110,10 @@ describe('The backups of a cluster with copies', function () {
     await at.json(['manage', 'pin', newer.manifest.id]);
     await at.json(['manage', 'copy']);
     await rm(at.backupFolder, { recursive: true });
-    assert.match((await at.run(['repair', '--refill'])).err, /only unmounted[^]*confirmationNeeded/);
+    assert.match(
+      (await at.run(['repair', '--refill'])).err,
+      /only unmounted[^]*confirmationNeeded/,
+    );
     assert.equal(await exists(at.backupFolder), false);
     await at.json(['repair', '--refill', '--yes']);
     const backupFolder = openBackupFolder({ folder: at.backupFolder, clock });
@@ -124,7 +129,10 @@ describe('The backups of a cluster with copies', function () {
       [older.path, older.manifest.id, older.manifest.sha256, undefined, [there]],
     ]);
     await backupFolder.remove(older.manifest.id);
-    assert.match((await at.run(['repair', '--refill'])).out, /Left out: 1 deleted or pruned backup/);
+    assert.match(
+      (await at.run(['repair', '--refill'])).out,
+      /Left out: 1 deleted or pruned backup/,
+    );
     await at.configure({ prod: { system: 'consul', copies: [there], policy: { manualCount: 0 } } });
     assert.match((await at.run(['manage', 'copy'])).out, /1 copy deleted/);
   });
@@ -285,7 +293,10 @@ describe('The backups of a cluster with copies', function () {
     assert.ok(deleted.out.includes(`Its copies are kept at ${there}.`), deleted.out + deleted.err);
     const { backups, onlyCopies, vanished } = await list();
     assert.deepEqual([backups.length, onlyCopies.length, vanished], [1, 1, []]);
-    assert.match((await at.run(['manage', 'delete', older.manifest.id, '--yes'])).err, /only as a copy/);
+    assert.match(
+      (await at.run(['manage', 'delete', older.manifest.id, '--yes'])).err,
+      /only as a copy/,
+    );
   });
 
   it('are listed while a mounted location hangs, which is named as not known', async () => {

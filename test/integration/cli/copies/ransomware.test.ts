@@ -184,7 +184,10 @@ describe('The page "Protect backups from ransomware"', function () {
       assert.equal(code, 1);
       assert.match(out, new RegExp(`${copied} copied.*permission s3:PutObjectRetention`));
     }
-    assert.match((await at.run(['status', '--deep'])).out, /^WARN +late, copies: .*no confirmed lock/m);
+    assert.match(
+      (await at.run(['status', '--deep'])).out,
+      /^WARN +late, copies: .*no confirmed lock/m,
+    );
 
     await letAgentSetLocks(s3);
     const later = await backUp();

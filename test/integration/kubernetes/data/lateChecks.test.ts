@@ -47,7 +47,8 @@ describe('Claims that a plan cannot mount, restored with the roles of the manual
   const on = (folder: string, script: string) =>
     run('nsenter', ['-m', '-t', String(cluster.node.pid), 'sh', '-ec', `cd ${folder}; ${script}`]);
   const replicas = async () => valueAt(await cluster.get(WEB), 'spec', 'replicas');
-  const resume = (machine: string, ...args: string[]) => runOn(machine, 'repair', 'prod', '--clean-up', ...args);
+  const resume = (machine: string, ...args: string[]) =>
+    runOn(machine, 'repair', 'prod', '--clean-up', ...args);
   const runOn = (machine: string, ...args: string[]) =>
     site.cli.run(args, {
       PATH: process.env['PATH'] ?? '',

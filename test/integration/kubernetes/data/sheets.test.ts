@@ -90,7 +90,10 @@ describe('What is shown and printed for a Kubernetes backup with data @repeatabl
   });
 
   it('restores the claim in a rehearsal, and names the dump that it has not loaded', async () => {
-    assert.match(await output('verify', later, '--restore'), /\b1 volume.*Not\s+loaded,.*dump\/paper/s);
+    assert.match(
+      await output('verify', later, '--restore'),
+      /\b1 volume.*Not\s+loaded,.*dump\/paper/s,
+    );
   });
 
   it('gets the data out with the recovery sheet, which asks before workloads start', async () => {

@@ -93,7 +93,9 @@ describe('The database of a Kubernetes backup @repeatable', function () {
   });
 
   it('gives a table to a pipe', async () => {
-    const { child, result } = site.cli.start(['manage', 'open-database', backup], { stdio: 'pipe' });
+    const { child, result } = site.cli.start(['manage', 'open-database', backup], {
+      stdio: 'pipe',
+    });
     child.stdin?.end('SELECT sum(n) FROM posts;');
     const { code, out, err } = await result;
     assert.deepEqual([code, /500500/.test(out)], [0, true], err);
@@ -101,7 +103,9 @@ describe('The database of a Kubernetes backup @repeatable', function () {
 
   it('has no network although no policy is enforced, and warns where the namespace forbids that', async () => {
     const connect = async () => {
-      const { child, result } = site.cli.start(['manage', 'open-database', backup], { stdio: 'pipe' });
+      const { child, result } = site.cli.start(['manage', 'open-database', backup], {
+        stdio: 'pipe',
+      });
       const api = '/dev/tcp/$KUBERNETES_SERVICE_HOST/$KUBERNETES_SERVICE_PORT';
       child.stdin?.end(`\\! bash -c ': <${api}' 2>/dev/null; echo "connect=$?"\n`);
       const { code, out, err } = await result;

@@ -100,7 +100,9 @@ describe('Being ready to restore a whole Kubernetes cluster @repeatable', functi
       dirname(await ensureEtcd()),
       process.env['PATH'],
     ].join(':');
-    return site.cli.start(['verify', manifest.id, '--restore', '--json'], { env: { PATH, TMPDIR: temp } });
+    return site.cli.start(['verify', manifest.id, '--restore', '--json'], {
+      env: { PATH, TMPDIR: temp },
+    });
   }
 
   async function rehearse(backup: SiteBackup, version?: KubernetesVersion) {
@@ -203,7 +205,10 @@ describe('Being ready to restore a whole Kubernetes cluster @repeatable', functi
   }
 
   it('says how to get the programs, also in doctor', async () => {
-    for (const args of [['verify', backups.whole.manifest.id, '--restore'], ['status', '--deep']]) {
+    for (const args of [
+      ['verify', backups.whole.manifest.id, '--restore'],
+      ['status', '--deep'],
+    ]) {
       const { out, err } = await site.cli.run(args, { PATH: temp });
       assert.match(out + err, /A rehearsal needs kube-apiserver.*kubernetes\.io\/releases/s);
     }

@@ -185,13 +185,6 @@ describe('Undoing changes in Kubernetes', () => {
     assert.deepEqual(await read('ours', 'other'), [1, 1]);
   });
 
-  it('names the path for a selector of a restore', async () => {
-    await write({ map: 1 });
-    const from = await backUp(site);
-    for (const choices of [{ only: ['namespace:shop'] }, { except: ['release:shop/web'] }])
-      await assert.rejects(planUndo(site, [from], choices), { next: /"namespace\/shop\/"/ });
-  });
-
   it('plans for a pending deletion on each side', async () => {
     const hold = (finalizers: string[]) =>
       Promise.all(

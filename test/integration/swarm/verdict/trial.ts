@@ -188,11 +188,7 @@ export class Trial {
     this.generation += 1;
     await this.configure();
     const oldIds = this.present().map(({ manifest }) => manifest.id);
-    await this.change(
-      'manage', 'passphrase', 'prod',
-      '--encrypt-again',
-      '--yes',
-    );
+    await this.change('manage', 'passphrase', 'prod', '--encrypt-again', '--yes');
     for (const id of oldIds) await this.product.succeed('show', id);
   }
 

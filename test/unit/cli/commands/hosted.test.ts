@@ -70,7 +70,17 @@ describe('the hosted command', () => {
 
   it('downloads a backup by ID, ID prefix or name, with a passphrase from a variable', async () => {
     for (const text of ['11111111-aaaa', '11111111-a', 'prod-1.tar']) {
-      const argv = ['manage', 'download', text, '--cluster', 'prod', '--label', 'kept-1', '--passphrase-env', 'P'];
+      const argv = [
+        'manage',
+        'download',
+        text,
+        '--cluster',
+        'prod',
+        '--label',
+        'kept-1',
+        '--passphrase-env',
+        'P',
+      ];
       const outcome = await run(argv, world({ env: { P: 'theirs alone' } }));
       assert.equal(outcome.code, 0, outcome.err);
       const { id, label, decryption } = paramsOfCall(outcome, 'fetchHosted') as Record<
@@ -87,7 +97,10 @@ describe('the hosted command', () => {
   });
 
   it('asks for a passphrase that is not configured, and fails without a terminal', async () => {
-    const typed = await run(['manage', 'download', ready.id, '--cluster', 'prod'], world({ typed: 'typed in' }));
+    const typed = await run(
+      ['manage', 'download', ready.id, '--cluster', 'prod'],
+      world({ typed: 'typed in' }),
+    );
     assert.equal(typed.code, 0, typed.err);
     const { decryption } = paramsOfCall(typed, 'fetchHosted') as { decryption: unknown };
     assert.deepEqual(decryption, { passphrase: 'typed in' });
@@ -103,7 +116,10 @@ describe('the hosted command', () => {
       assert.equal(outcome.code, 2);
       assert.match(outcome.err, /core\.unknownBackup/);
     }
-    const label = await run(['manage', 'download', ready.id, '--cluster', 'prod', '--label', 'a\nb'], world());
+    const label = await run(
+      ['manage', 'download', ready.id, '--cluster', 'prod', '--label', 'a\nb'],
+      world(),
+    );
     assert.equal(label.code, 2);
     assert.deepEqual(label.calls, []);
   });

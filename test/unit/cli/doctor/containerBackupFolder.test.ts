@@ -10,7 +10,10 @@ describe('the default backup folder in a container', function () {
 
   it('causes a warning that it is deleted with the container', async () => {
     const config = { clusters: [cluster({ isDefaultBackupFolder: true })] };
-    for (const command of [['backup', 'prod'], ['status', '--deep']]) {
+    for (const command of [
+      ['backup', 'prod'],
+      ['status', '--deep'],
+    ]) {
       const world = { config, operations, backups: [backup()] };
       const { code, out, err } = await run(command, { ...world, env });
       if (command[0] === 'backup') assert.equal(code, 4);

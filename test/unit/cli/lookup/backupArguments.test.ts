@@ -42,7 +42,9 @@ describe('--at', () => {
   it('uses the time zone of the policy, and adds the choice to the JSON', async () => {
     const policy = { schedules: [], timeZone: 'Europe/Berlin' };
     const config = { clusters: [cluster({ policy })] };
-    const { out, err } = await call('manage label prod good --at 2026-11-20T12:30 --json', { config });
+    const { out, err } = await call('manage label prod good --at 2026-11-20T12:30 --json', {
+      config,
+    });
     for (const line of err.trim().split('\n')) JSON.parse(line);
     const document = JSON.parse(out) as { backup: object; usedBackups: unknown };
     assert.match(JSON.stringify(document.backup), new RegExp(`${OTHER_ID}.*"label":"good"`));
@@ -254,12 +256,11 @@ describe('A cluster in the position of a backup', () => {
 });
 
 describe('list', () => {
-  it('takes a time with --at, and an address with --copies or --at', async () => {
+  it('takes a time with --at, and an address with --copies', async () => {
     const printed = async (options: string) => (await call(`list prod -q ${options}`)).out;
     assert.equal(await printed('--at 2026-11-19'), `${DAMAGED}\n${OTHER_ID}\n`);
     assert.match((await call('list prod --at banana')).err, /not a valid time/);
-    for (const option of ['--copies', '--at'])
-      assert.match(await printed(`${option} s3://bucket`), /^\/vault\/prod\//);
+    assert.match(await printed('--copies s3://bucket'), /^\/vault\/prod\//);
   });
 
   it('takes times in words, and says how it has read them', async () => {

@@ -24,7 +24,7 @@ describe('Querying many clusters', () => {
       stderrIsTerminal: true,
     };
     const { code, out, err } = await run(['status', '--timeout', '10', '--json'], world);
-    assert.equal(code, 0, err);
+    assert.equal(code, 4, err);
     assert.equal(out.match(/"health": "healthy"/g)?.length, CLUSTERS);
   }).timeout(60_000);
 

@@ -128,7 +128,7 @@ ${ID}  prod     2026-11-20 12:00:00Z  1 day ago      36.4 kB        3272  consis
 
   it('shows responding, failing and timed-out clusters in one list', async () => {
     const clusters = ['up', 'down', 'slow'].map((name) => cluster({ name }));
-    const { code, out, err } = await run(['status', '--timeout', '1'], {
+    const { code, out } = await run(['status', '--timeout', '1'], {
       config: { clusters },
       backups: [backup({ cluster: 'up' })],
       operations: {
@@ -148,19 +148,11 @@ ${ID}  prod     2026-11-20 12:00:00Z  1 day ago      36.4 kB        3272  consis
         },
       },
     });
-    assert.equal(code, 0);
-    assert.equal(
-      out,
-      `NAME  SYSTEM  VERDICT                 HEALTH                 VERSION  LEADER         RESTORE FROM                BACKUPS
-up    consul  Restorable · 1 day old  DEGRADED (2/3 voters)  1.20.1   10.0.0.1:8300  01M7ZEBK3TDFBQDZW6BKEAYA38        1
-down  consul  No backup               unreachable            -        -              -                                 0
-slow  consul  No backup               unreachable            -        -              -                                 0
-`,
-    );
-    assert.match(
-      err,
-      /up: Not verified\.\ndown: Not restorable\. .*backup down"\.\ndown: Gone\. .*\n {2}\w.*\nslow: Not restorable\. .*\nslow: Cluster "slow" /,
-    );
+    assert.equal(code, 4);
+    assert.match(out, /^up +Restorable .* DEGRADED \(2\/3 voters\)$/m);
+    for (const name of ['down', 'slow'])
+      assert.match(out, new RegExp(`^${name} +Not restorable .* unreachable$`, 'm'));
+    assert.match(out, /^down: Gone\.[^]*^slow: Cluster "slow" /m);
   });
 
   it('changes and removes a label', async () => {

@@ -180,6 +180,12 @@ describe('cluster-backup.jsonc', () => {
       assert.deepEqual(policies, [{ schedules: [{ interval: '5m', count: 3 }], manualCount: 4 }]);
     });
 
+    it('limits the manual backups of a location with the field of the policy', () => {
+      const copies = '[{ "to": "/nas", "keep": { "keepManual": "2w" } }]';
+      const text = `{ "clusters": { "a": { "system": "consul", "copies": ${copies} } } }`;
+      assert.deepEqual(told(text).policies[0]?.copies?.[0]?.keep, { keepManual: '2w' });
+    });
+
     it('reports a contradictory policy at its line, and does not apply it', () => {
       const { policies, problems } = told(`{
         "policy": {

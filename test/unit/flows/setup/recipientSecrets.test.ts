@@ -28,7 +28,7 @@ describe('The secret of a recipient that the editor adds, with a stand-in for cr
     const userConfigFile = join(folder.path, 'cluster-backup.jsonc');
     const tones: unknown[] = [];
     const mockCaller = {
-      schedules: () => Promise.resolve({ userConfigFile, program: ['true'], isOnlyStore: false }),
+      schedules: () => Promise.resolve({ userConfigFile, isOnlyStore: false }),
       dialog: { note: (_: string, tone: unknown) => tones.push(tone) },
       machine: { call: () => Promise.resolve({ backups: [], unknown: [], observed: { runners } }) },
     } as unknown as SetupCaller;

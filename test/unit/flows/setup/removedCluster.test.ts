@@ -155,7 +155,7 @@ describe('adding a cluster while schedules run, with a stand-in for crontab', ()
       fields: { address: ADDRESS },
       answers: [ONLY_ADD, ...NEW_PASSPHRASE],
       caller: {
-        schedules: () => Promise.resolve({ userConfigFile, program: ['true'], isOnlyStore: false }),
+        schedules: () => Promise.resolve({ userConfigFile, isOnlyStore: false }),
         async changeConfig() {
           assert.deepEqual(await readAgentSecrets(userConfigFile), {
             CLUSTER_BACKUP_SECRET_CONSUL_PASSPHRASE: NEW_PASSPHRASE[0],

@@ -80,11 +80,11 @@ if (process.platform !== 'win32')
       assert.ok(!existsSync(inFolder('ran')));
     });
 
-    it('keep every previous passphrase, and reach the line of an earlier release', async () => {
+    it('keep every previous passphrase', async () => {
       await write('"cut$short"');
       await change('second');
       await change(NEW);
-      assert.deepEqual([await current(), seenByShell(), await isMisread()], [NEW, NEW, false]);
+      assert.deepEqual([await current(), await isMisread()], [NEW, false]);
       assert.deepEqual((await previous()).sort(), ['cut', 'cut$short', 'second']);
     });
 

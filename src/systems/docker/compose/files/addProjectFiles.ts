@@ -89,7 +89,7 @@ export async function addProjectFiles(
   };
 }
 
-/** `config:NODE/PATH` selects any file, so that a safety backup can contain one that no project has any more. */
+/** `config/NODE/PATH` selects any file, so that a safety backup can contain one that no project has any more. */
 function selectedFiles(
   only: readonly { kind: string; name: string }[],
   node: string,

@@ -15,6 +15,6 @@ export function namedPath({ name }: ItemSelector, nodes: readonly string[]) {
   if (node !== undefined) return { node, path };
   throw swarmErrors.unknownItem({
     message: `The folder "${name}" does not start with the name of a connected machine.`,
-    next: `Write it like folder:${nodes[0] ?? 'node1'}/srv/shop.`,
+    next: `Write it like folder/${nodes[0] ?? 'node1'}/srv/shop.`,
   });
 }

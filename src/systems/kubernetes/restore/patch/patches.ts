@@ -95,7 +95,7 @@ export class Patches {
     if (patch === undefined) return [];
     if (patch.file === undefined) {
       const next =
-        'Give the same file again: add --patch, or select it under the choices of the plan.';
+        'Give the same file again: add --kustomize, or select it under the choices of the plan.';
       return [blocker('kubernetes.patchNeeded', 'This restore was begun with patches', next)];
     }
     const patched = steps.filter((step) => step.patched);

@@ -235,7 +235,7 @@ describe('list and show on a platform', () => {
 });
 
 describe('restore on a platform', () => {
-  const argv = ['restore', 'main/nightly', '--platform', '--to', 'prod'];
+  const argv = ['restore', 'main/nightly', '--to', 'prod'];
 
   it('prints the plan, and with --dry-run stops there', async () => {
     const outcome = await run([...argv, '--dry-run', '--verbose'], world());
@@ -363,15 +363,6 @@ note: It goes where it came from [p.target]
     const possible = restorePlan({ safetyBackup: false, noSafetyBackup: 'It is off.' });
     const outcome = await run([...argv, '--dry-run'], world({ plan: possible }));
     assert.match(outcome.out, /No safety backup: It is off\./);
-  });
-
-  it('suggests a download if the platform cannot restore', async () => {
-    const outcome = await run(['restore', ready.id, '--platform', '--to', 'prod', '--yes'], {
-      ...world(),
-      config: { clusters: [cluster({ system: 'keeping' })] },
-    });
-    assert.equal(outcome.code, 2);
-    assert.match(outcome.err, /core\.unsupported\]\nNext: .*manage download ID/);
   });
 });
 

@@ -110,7 +110,10 @@ describe('repair --clean-up', () => {
       ...swarm,
       operations: { resume: () => Promise.resolve(done), unfinished: () => Promise.resolve([]) },
     });
-    const some = await run(['repair', 'prod', '--clean-up'], resume(['Brought web_api back to 3.']));
+    const some = await run(
+      ['repair', 'prod', '--clean-up'],
+      resume(['Brought web_api back to 3.']),
+    );
     assert.equal(some.out, 'Brought web_api back to 3.\n');
     const none = await run(['repair', 'prod', '--clean-up'], resume([]));
     assert.equal(none.out, '');
@@ -159,8 +162,8 @@ describe('The steps of a recovery', () => {
 
   it('prints the recovery steps with their commands, and changes nothing', async () => {
     const outcome = await run(['repair', 'prod'], world());
-    assert.equal(outcome.code, 0);
-    assert.match(outcome.out, /^QUORUM LOST: One of three managers answers\.\n/);
+    assert.equal(outcome.code, 4);
+    assert.match(outcome.out, /^QUORUM LOST: One of three managers answers\.$/m);
     assert.match(outcome.out, /\nNEXT: 2\. Take force \[force\]\n {2}What force does\.\n/);
     assert.match(outcome.out, /Destructive:\n {2}- The other managers are forgotten\.\n/);
     assert.match(outcome.out, /--answer address=10\.0\.0\.1\n/);

@@ -84,7 +84,16 @@ describe('retention on the command line', () => {
   });
 
   it('previews a proposed policy for each month of a year, and sends nothing', async () => {
-    const argv = ['manage', 'retention', 'preview', 'prod', '--schedule', '1d=7', '--schedule', '1M=12'];
+    const argv = [
+      'manage',
+      'retention',
+      'preview',
+      'prod',
+      '--schedule',
+      '1d=7',
+      '--schedule',
+      '1M=12',
+    ];
     const outcome = await run([...argv, '--manual-count', '2'], world());
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, /^Production: 7 daily, 12 monthly; 2 manual\.$/m);
@@ -96,12 +105,21 @@ describe('retention on the command line', () => {
     assert.match(outcome.err, /estimate in UTC/);
     assert.deepEqual(
       outcome.calls.map(({ name }) => name).filter((name) => /etention/.test(name)),
-      ['manage', 'retention'],
+      ['retention'],
     );
   });
 
   it('lists the backups at a date, with the rule that keeps each', async () => {
-    const argv = ['manage', 'retention', 'preview', 'prod', '--schedule', '1d=2', '--at', '2026-11-22'];
+    const argv = [
+      'manage',
+      'retention',
+      'preview',
+      'prod',
+      '--schedule',
+      '1d=2',
+      '--at',
+      '2026-11-22',
+    ];
     const { out, code, err } = await run(argv, world());
     assert.equal(code, 0, err);
     assert.match(out, /^At the end of 2026-11-22: 3 backups$/m);
@@ -134,7 +152,10 @@ describe('retention on the command line', () => {
   });
 
   it('previews an environment type whose backups could not be listed, and says so', async () => {
-    const { out, err } = await run(['manage', 'retention', 'preview', 'prod', '--kind', 'staging'], world());
+    const { out, err } = await run(
+      ['manage', 'retention', 'preview', 'prod', '--kind', 'staging'],
+      world(),
+    );
     assert.match(err, /could not be listed/);
     assert.match(out, /^2026-12-31 +0 +0 +- +-$/m);
   });

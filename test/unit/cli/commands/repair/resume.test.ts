@@ -32,7 +32,7 @@ async function resume(flags: string, error = coreErrors.restoreUnfinished) {
   return { ...outcome, restores };
 }
 
-describe('resume with an unfinished restore', () => {
+describe('repair with an unfinished restore', () => {
   it('runs all steps, and prints one document', async () => {
     const { code, out, err, restores } = await resume('--finish --yes --json');
     assert.deepEqual([code, restores], [0, 2], err);

@@ -8,7 +8,7 @@ import type { VerdictReason } from '../../../../../src/core/verdict/verdict';
 import { REASON_CODES } from '../../../../support/reference/reasons';
 import { backup, cluster, ID, NOW, OTHER_ID, run } from '../../mocks';
 
-describe('doctor, on the reasons of the verdict', () => {
+describe('status --deep, on the reasons of the verdict', () => {
   function atRisk(codes: VerdictReason['code'][], file: BackupFile = backup()): JudgedBackups {
     const backups = backupsOf([file]);
     const reasons = codes.map((code) => ({
@@ -77,7 +77,7 @@ describe('doctor, on the reasons of the verdict', () => {
   });
 });
 
-describe('doctor, on the newest backup', () => {
+describe('status --deep, on the newest backup', () => {
   it('names what was read live, and counts the backup as complete', async () => {
     const old = backup({
       id: OTHER_ID,
@@ -92,7 +92,7 @@ describe('doctor, on the newest backup', () => {
   });
 });
 
-describe('doctor, on whether a cluster could be restored today', () => {
+describe('status --deep, on whether a cluster could be restored today', () => {
   const now = '2026-01-02T00:00:00.000Z';
   const damaged = { at: now, by: '1', result: 'damaged' as const };
   const lineOf = (out: string, what: string) =>
@@ -126,7 +126,7 @@ describe('doctor, on whether a cluster could be restored today', () => {
     }
   });
 
-  it('names a newer damaged backup, and the same backup as "clusters" and "sheet"', async () => {
+  it('names a newer damaged backup, and the same backup as "status" and "manage sheet"', async () => {
     const good = backup({ id: OTHER_ID, created: '2026-01-01T00:00:00.000Z' });
     const world = { backups: [backup({ created: now, verification: damaged }), good] };
     const { out } = await run(['status', '--deep'], world);
@@ -138,7 +138,7 @@ describe('doctor, on whether a cluster could be restored today', () => {
     const table = await run(['status', '--offline'], world);
     assert.match(
       table.out,
-      new RegExp(`^prod +consul +At risk · backup damaged +${OTHER_ID}`, 'm'),
+      new RegExp(`^prod +At risk +${OTHER_ID}`, 'm'),
     );
   });
 
@@ -186,13 +186,16 @@ describe('doctor, on whether a cluster could be restored today', () => {
   });
 });
 
-describe('doctor, on the cluster', () => {
+describe('status --deep, on the cluster', () => {
   const status = (health: 'healthy' | 'noLeader') => () =>
     Promise.resolve({ health, servers: [], warnings: [] });
 
   it('suggests repair if there is no leader', async () => {
     const config = { clusters: [cluster({ system: 'parted' })] };
-    const { out } = await run(['status', '--deep'], { config, operations: { status: status('noLeader') } });
+    const { out } = await run(['status', '--deep'], {
+      config,
+      operations: { status: status('noLeader') },
+    });
     assert.match(out, /^BAD .*connection.*\n.*"cluster-backup repair prod"/m);
   });
 

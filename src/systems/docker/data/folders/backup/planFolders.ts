@@ -143,7 +143,7 @@ async function examineNamed(
   if (secret !== undefined && purpose === undefined) {
     throw swarmErrors.unknownItem({
       message: `${path} on ${node} is a secret of a project, and is not backed up as data.`,
-      next: `Back up its project, or select it as ${secret.id.replace('/', ':')}.`,
+      next: `Back up its project, or select it as ${secret.id}.`,
     });
   }
   const owner = mounted.find((one) => one.path === path)?.owner;
