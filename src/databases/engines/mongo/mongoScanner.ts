@@ -1,25 +1,27 @@
+/*
+ * An archive of mongodump follows common/archive/spec.md of mongodb/mongo-tools:
+ *
+ *     archive = MAGIC, header, definition…, TERMINATOR, block…
+ *     block   = header, document…, TERMINATOR
+ *
+ * Each collection has one definition, and then blocks, between which those of other collections may stand. Headers,
+ * definitions and documents are BSON, which begins with its own length.
+ */
 import { createHash, randomUUID } from 'node:crypto';
-/* The format follows common/archive/spec.md of mongodb/mongo-tools. */
-import { ByteReader, type Reading } from '../byteReader';
 import type { DumpScanner } from '../../databaseType';
-import type { Table } from '../../record';
+import type { DumpContents, Table } from '../../record';
+import { ByteReader, type Reading } from '../byteReader';
+import { type ArchiveHeader, parseHeader } from './archiveHeader';
 
 const MAGIC = 0x8199e26d | 0;
+/** Stands in the place of a length. */
 const TERMINATOR = -1;
-/** A header has names, and at most the definitions of one collection. */
-const MAX_HEADER_BYTES = 17 << 20;
+const LENGTH_BYTES = 4;
+const EMPTY_DOCUMENT_BYTES = 5;
+/** MongoDB's limit for a document is 16 MiB. A longer one is never read into memory. */
+const MAX_DOCUMENT_BYTES = 17 << 20;
 /** The collections that the server fills by itself, or that a load merges. */
 const INTERNAL = /^system\.(?!buckets\.|js$)/;
-
-interface Found {
-  tables: Map<string, Table>;
-  views: Set<string>;
-  /** The definition and the checksum of each collection. Their order differs between dumps. */
-  signatures: string[];
-  checksums: Map<Table, string | undefined>;
-  /** The position after the end of the last collection. */
-  end?: number;
-}
 
 interface ArchiveListener {
   /** @param metadata the options and indexes, as JSON */
@@ -28,99 +30,120 @@ interface ArchiveListener {
   onDocument?: ((body: Buffer) => void) | undefined;
 }
 
-/** An archive announces its collections, and marks the end of each. */
 export function mongoScanner(listener: ArchiveListener = {}): DumpScanner {
-  const found: Found = {
-    tables: new Map(),
-    views: new Set(),
-    signatures: [],
-    checksums: new Map(),
-  };
-  const reader = new ByteReader((from) => parse(from, found, listener));
-  let total = 0;
-  return {
-    push(chunk) {
-      total += chunk.length;
-      reader.push(chunk);
-    },
-    finish() {
-      if (found.end !== total) return undefined;
-      const all = [...found.tables].flatMap(([key, table]) => (found.views.has(key) ? [] : table));
-      const tables = all.filter(({ database, name }) => database !== '' && !INTERNAL.test(name));
-      const databases = new Set(tables.map(({ database }) => database));
-      databases.delete('admin');
-      // The oplog has no database. Its changes are applied after the load.
-      const isEstimate = all.some(({ database }) => database === '');
-      return { databases: [...databases], tables, ...(isEstimate && { isEstimate }) };
-    },
-    checksums: found.checksums,
-    digest: () => createHash('sha256').update(found.signatures.sort().join('\n')).digest('base64'),
-  };
+  return new MongoScanner(listener);
 }
 
-function* parse(reader: ByteReader, found: Found, listener: ArchiveListener): Reading<void> {
-  function* size(): Reading<number> {
-    return (yield* reader.bytes(4)).readInt32LE();
-  }
-  function* header(length: number): Reading<Map<string, string> | undefined> {
-    if (length < 5 || length > MAX_HEADER_BYTES) return undefined;
-    return fieldsOf(yield* reader.bytes(length - 4));
-  }
-  const keyOf = (fields: Map<string, string>) => `${fields.get('db')}\t${fields.get('collection')}`;
-  // Without the field, nothing shows that two dumps are equal.
-  const sign = (fields: Map<string, string>, field: string) => {
-    if (fields.get('db'))
-      found.signatures.push(`${keyOf(fields)}\t${fields.get(field) ?? randomUUID()}`);
-  };
+/** The methods that read return false or undefined if the archive is malformed. Scanning then ends. */
+class MongoScanner implements DumpScanner {
+  readonly checksums = new Map<Table, string | undefined>();
+  readonly #reader = new ByteReader(() => this.#readArchive());
+  /** Both by `keyOf`. */
+  readonly #tables = new Map<string, Table>();
+  readonly #views = new Set<string>();
+  /** The definition and the checksum of each collection. Their order differs between dumps. */
+  readonly #signatures: string[] = [];
+  #pushedBytes = 0;
+  /** Set when each collection has had its last block. */
+  #archiveBytes: number | undefined;
 
-  if ((yield* size()) !== MAGIC || (yield* header(yield* size())) === undefined) return;
-  let open = 0;
-  for (let length; (length = yield* size()) !== TERMINATOR; open++) {
-    const fields = yield* header(length);
-    if (fields === undefined) return;
-    sign(fields, 'metadata');
-    listener.onDefinition?.(fields.get('collection') ?? '', fields.get('metadata') ?? '');
-    if (fields.get('type') === 'view') found.views.add(keyOf(fields));
+  constructor(private readonly listener: ArchiveListener) {}
+
+  push(chunk: Buffer): void {
+    this.#pushedBytes += chunk.length;
+    this.#reader.push(chunk);
   }
-  while (open > 0) {
-    const fields = yield* header(yield* size());
-    if (fields === undefined) return;
-    const [database = '', name = ''] = [fields.get('db'), fields.get('collection')];
-    const empty = { database, name: name.replace(/[\t\r\n]/g, ' '), rows: 0, bytes: 0 };
-    const table = found.tables.get(keyOf(fields)) ?? empty;
-    found.tables.set(keyOf(fields), table);
-    for (let length; (length = yield* size()) !== TERMINATOR; table.rows++) {
-      if (length < 5) return;
-      table.bytes += length;
-      if (listener.onDocument === undefined) yield* reader.skip(length - 4);
-      else if (length > MAX_HEADER_BYTES) return;
-      else listener.onDocument(yield* reader.bytes(length - 4));
+
+  finish(): DumpContents | undefined {
+    if (this.#archiveBytes !== this.#pushedBytes) return undefined;
+    const all = [...this.#tables].flatMap(([key, table]) => (this.#views.has(key) ? [] : table));
+    const tables = all.filter(({ database, name }) => database !== '' && !INTERNAL.test(name));
+    const databases = new Set(tables.map(({ database }) => database));
+    databases.delete('admin');
+    // The oplog has no database. Its changes are applied after the load.
+    const isEstimate = all.some(({ database }) => database === '');
+    return { databases: [...databases], tables, ...(isEstimate && { isEstimate }) };
+  }
+
+  digest(): string {
+    return createHash('sha256').update(this.#signatures.sort().join('\n')).digest('base64');
+  }
+
+  *#readArchive(): Reading<void> {
+    if ((yield* this.#readInt32()) !== MAGIC) return;
+    const versions = yield* this.#readHeader(yield* this.#readInt32());
+    if (versions === undefined) return;
+
+    let unfinished = yield* this.#readDefinitions();
+    if (unfinished === undefined) return;
+    while (unfinished > 0) {
+      const header = yield* this.#readHeader(yield* this.#readInt32());
+      if (header === undefined) return;
+      const table = this.#tableOf(header);
+      if (!(yield* this.#readDocuments(table))) return;
+      if (!header.isLast) continue;
+      this.#addSignature(header, header.checksum);
+      this.checksums.set(table, header.checksum);
+      unfinished--;
     }
-    if (fields.get('EOF') !== '01') continue;
-    sign(fields, 'CRC');
-    found.checksums.set(table, fields.get('CRC'));
-    open--;
+    this.#archiveBytes = this.#reader.position;
   }
-  found.end = reader.position;
+
+  /** Returns their number. */
+  *#readDefinitions(): Reading<number | undefined> {
+    for (let count = 0; ; count++) {
+      const length = yield* this.#readInt32();
+      if (length === TERMINATOR) return count;
+      const definition = yield* this.#readHeader(length);
+      if (definition === undefined) return undefined;
+      this.#addSignature(definition, definition.metadata);
+      this.listener.onDefinition?.(definition.collection, definition.metadata ?? '');
+      if (definition.isView) this.#views.add(keyOf(definition));
+    }
+  }
+
+  /** Adds the documents of one block to the table's figures. */
+  *#readDocuments(table: Table): Reading<boolean> {
+    const { onDocument } = this.listener;
+    for (;;) {
+      const length = yield* this.#readInt32();
+      if (length === TERMINATOR) return true;
+      if (length < EMPTY_DOCUMENT_BYTES) return false;
+      table.rows++;
+      table.bytes += length;
+      if (onDocument === undefined) yield* this.#reader.skip(length - LENGTH_BYTES);
+      else if (length > MAX_DOCUMENT_BYTES) return false;
+      else onDocument(yield* this.#reader.bytes(length - LENGTH_BYTES));
+    }
+  }
+
+  *#readHeader(length: number): Reading<ArchiveHeader | undefined> {
+    if (length < EMPTY_DOCUMENT_BYTES || length > MAX_DOCUMENT_BYTES) return undefined;
+    return parseHeader(yield* this.#reader.bytes(length - LENGTH_BYTES));
+  }
+
+  *#readInt32(): Reading<number> {
+    return (yield* this.#reader.bytes(4)).readInt32LE();
+  }
+
+  #tableOf(header: ArchiveHeader): Table {
+    const key = keyOf(header);
+    const table = this.#tables.get(key) ?? {
+      database: header.database,
+      name: header.collection.replace(/[\t\r\n]/g, ' '),
+      rows: 0,
+      bytes: 0,
+    };
+    this.#tables.set(key, table);
+    return table;
+  }
+
+  /** Without the value, nothing shows that two dumps are equal, so a random one makes them differ. */
+  #addSignature(header: ArchiveHeader, value: string | undefined): void {
+    if (header.database !== '') this.#signatures.push(`${keyOf(header)}\t${value ?? randomUUID()}`);
+  }
 }
 
-const [STRING, BOOLEAN] = [2, 8];
-const FIXED_SIZES: Record<number, number> = { 1: 8, [BOOLEAN]: 1, 10: 0, 16: 4, 18: 8 };
-
-/** Reads a flat BSON document: strings as they are, and other values in hexadecimal. @param body without its length */
-function fieldsOf(body: Buffer): Map<string, string> {
-  const fields = new Map<string, string>();
-  for (let at = 0, type; (type = body[at]);) {
-    const start = body.indexOf(0, at) + 1;
-    const name = body.toString('utf8', at + 1, start - 1);
-    const isString = type === STRING && start + 4 <= body.length;
-    const length = isString ? 4 + body.readUInt32LE(start) : FIXED_SIZES[type];
-    if (start === 0 || length === undefined) break;
-    at = start + length;
-    fields.set(
-      name,
-      isString ? body.toString('utf8', start + 4, at - 1) : body.toString('hex', start, at)
-    );
-  }
-  return fields;
+function keyOf({ database, collection }: ArchiveHeader): string {
+  return `${database}\t${collection}`;
 }
