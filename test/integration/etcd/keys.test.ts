@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { etcd as definition } from '../../../src/systems/etcd/definition';
 import type { EtcdCluster } from '../../../src/systems/etcd/api/cluster';
 import { readRange, writeKey, ZERO_KEY } from '../../../src/systems/etcd/api/keys';
-import { compareKeys, summaryOf } from '../../../src/systems/etcd/restore/rehearsal';
+import { compareKeys, summaryOf } from '../../../src/systems/etcd/restore/compareKeys';
 import { type RunningEtcd, startEtcd } from '../../programs/etcd/server';
 import { ENCRYPTED, type SiteBackup } from '../../support/clusterSite';
 import type { TrialSubject } from '../../support/results/trialSite';

@@ -8,6 +8,7 @@ import { type Snapshot, SnapshotReader } from './snapshotReader';
 
 /** So that a cancellation is noticed. */
 const KEYS_BETWEEN_PAUSES = 1000;
+/** Of `otherBytes`. A piece ends as soon as it has this many new bytes. */
 const PIECE_BYTES = 4 << 20;
 /** So that a search finds a text on the border of two pieces. */
 const OVERLAP_BYTES = 64 << 10;
@@ -20,13 +21,12 @@ export class KeyReader extends SnapshotReader {
     super((chunk) => file.write(chunk));
   }
 
-  /** Replaces `finish`. */
+  /** Call it instead of `finish`, after the last `push`. Yields the current revision of each key. */
   async *keys(): AsyncGenerator<KeyValue> {
     this.#snapshot = await this.finish();
     for (const [index, { at, size }] of this.#snapshot.keys.entries()) {
       if (index % KEYS_BETWEEN_PAUSES === 0) await pause();
-      // A copy, so that a kept key does not keep a page of the file.
-      const bytes = Buffer.from(this.file.read(at, size));
+      const bytes = this.#copyOf(at, size);
       const keyValue = tryParse(() => parseKeyValue(bytes));
       if (keyValue === undefined)
         throw snapshotErrors.badRecord({ message: `The key at byte ${at} can't be decoded.` });
@@ -34,31 +34,56 @@ export class KeyReader extends SnapshotReader {
     }
   }
 
-  /** After `keys`: yields all other bytes in pieces. They have earlier revisions, deleted values, users and members. */
-  async *rest(): AsyncGenerator<Buffer> {
-    const { keys = [], size: end = 0 } = this.#snapshot ?? {};
+  /**
+   * After `keys`: yields all other bytes of the database, which have earlier revisions, deleted values, users and
+   * members. They are joined to pieces for a search, and each piece begins with the end of the previous one.
+   */
+  async *otherBytes(): AsyncGenerator<Buffer> {
+    if (this.#snapshot === undefined) return;
     let parts: Buffer[] = [];
-    let bytes = 0;
-    let from = 0;
-    for (const { at, size } of [...keys.toSorted((a, b) => a.at - b.at), { at: end, size: 0 }]) {
-      for (; from < at; from += PIECE_BYTES) {
-        const part = Buffer.from(this.file.read(from, Math.min(PIECE_BYTES, at - from)));
-        parts.push(part);
-        if ((bytes += part.length) < PIECE_BYTES) continue;
-        const piece = Buffer.concat(parts);
-        yield piece;
-        [parts, bytes] = [[piece.subarray(-OVERLAP_BYTES)], 0];
-        await pause();
-      }
-      from = at + size;
+    let newBytes = 0;
+    for (const { at, size } of rangesBetweenKeys(this.#snapshot)) {
+      parts.push(this.#copyOf(at, size));
+      newBytes += size;
+      if (newBytes < PIECE_BYTES) continue;
+      const piece = Buffer.concat(parts);
+      yield piece;
+      parts = [piece.subarray(-OVERLAP_BYTES)];
+      newBytes = 0;
+      await pause();
     }
-    if (bytes > 0) yield Buffer.concat(parts);
+    if (newBytes > 0) yield Buffer.concat(parts);
   }
 
   override destroy(): void {
     super.destroy();
     this.file.close();
   }
+
+  /** A few bytes that stay in memory must not keep a whole page of the file there. */
+  #copyOf(at: number, size: number): Buffer {
+    return Buffer.from(this.file.read(at, size));
+  }
+}
+
+interface ByteRange {
+  at: number;
+  size: number;
+}
+
+/** Yields the ranges of the database that no current key occupies, in their order. */
+function* rangesBetweenKeys({ keys, size }: Snapshot): Generator<ByteRange> {
+  let previousEnd = 0;
+  for (const key of keys.toSorted((a, b) => a.at - b.at)) {
+    yield* rangesUpToPieceSize(previousEnd, key.at);
+    previousEnd = key.at + key.size;
+  }
+  yield* rangesUpToPieceSize(previousEnd, size);
+}
+
+function* rangesUpToPieceSize(start: number, end: number): Generator<ByteRange> {
+  for (let at = start; at < end; at += PIECE_BYTES)
+    yield { at, size: Math.min(PIECE_BYTES, end - at) };
 }
 
 /** Verifies a snapshot, and then returns its keys. It closes the stream and the file. */

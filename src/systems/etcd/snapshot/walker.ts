@@ -18,7 +18,7 @@ export function etcdWalker(visitor: ObjectVisitor, settings?: WalkSettings): Obj
           if (object.value !== stored.value) visitor.raw?.(rawOfKey(object, stored));
         }
         let count = 0;
-        for await (const value of visitor.raw ? reader.rest() : []) {
+        for await (const value of visitor.raw ? reader.otherBytes() : []) {
           const isUndecoded = value.includes(ENCRYPTED);
           visitor.raw?.({ path: `database/${++count}`, value, isSecret: true, isUndecoded });
         }
