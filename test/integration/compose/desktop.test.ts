@@ -27,7 +27,7 @@ for (const system of ['Windows', 'macOS', 'WSL'] as const) {
       assert.deepEqual([...new Set(codes)], ['imageNotSaved'], out);
     };
 
-    beforeEach(async () => {
+    async function startProject() {
       at = await DatabaseMachine.make('sqlite-app:1');
       await at.machine.write({
         'shop/.env': 'A=1\n',
@@ -38,13 +38,17 @@ for (const system of ['Windows', 'macOS', 'WSL'] as const) {
       await at.machine.sh('chmod 777 shop/data');
       await at.machine.up('shop', SHOP);
       desktop = await startDesktopStandIn(at.machine, system);
-    });
-    afterEach(async () => {
+    }
+    async function removeProject() {
       desktop.stop();
       await at.remove();
-    });
+    }
 
-    it('gets a lost project back, with its files, folders and database', async () => {
+    describe('with a new project', () => {
+      before(startProject);
+      after(removeProject);
+
+    it('gets it back after a loss, with its files, folders and database', async () => {
       await at.exec(APP, 'sqlite3 /data/app.db "CREATE TABLE t AS SELECT 7"');
       await configure('photos');
       const backup = await at.backUp();
@@ -59,35 +63,50 @@ for (const system of ['Windows', 'macOS', 'WSL'] as const) {
       assert.equal(await at.exec(APP, 'sqlite3 /data/app.db "SELECT * FROM t"'), '7\n');
     });
 
+});
+
     // Earlier versions skipped the paths of Windows.
     if (system === 'Windows') return;
-    it('goes on from a backup that has the reported names', async () => {
-      const { OperatingSystem } = desktop.info;
-      desktop.info.OperatingSystem = 'not recognized, as by earlier versions';
-      await configure('photos', 'shop/data');
-      const earlier = await at.backUp();
-      desktop.info.OperatingSystem = OperatingSystem;
-      await configure();
-      const later = await at.backUp();
-      await assertNoAlarm();
+    describe('with an earlier backup that has the reported names', () => {
+      let earlier: string;
+      let later: string;
+      const photos = () => `folder/node1${reported('photos')}`;
+      const startedAt = () => at.machine.engine.docker('inspect', '-f', '{{.State.StartedAt}}', APP);
 
-      const only = `folder/node1${reported('photos')}`;
-      const started = () => at.machine.engine.docker('inspect', '-f', '{{.State.StartedAt}}', APP);
-      const before = await started();
-      for (const [backup, path] of [
-        [earlier, only],
-        [later, `${only}/a.jpg`],
-      ] as const) {
+      async function assertRestoresPhoto(backup: string, path: string) {
         await at.machine.write({ 'photos/a.jpg': 'changed' });
         await at.restore(backup, '--only', path, '--conflict', 'replace');
         assert.equal(await at.machine.sh('cat photos/a.jpg photos/cache/x'), 'ax');
-        assert.notEqual(await started(), before);
       }
-      const part = await at.backUp('--only', only);
-      assert.match(
-        (await at.cli.run(['ls', part, `folder/node1${at.machine.path('photos')}/`])).out,
-        /a\.jpg/,
-      );
+
+      before(async () => {
+        await startProject();
+        const { OperatingSystem } = desktop.info;
+        desktop.info.OperatingSystem = 'not recognized, as by earlier versions';
+        await configure('photos', 'shop/data');
+        earlier = await at.backUp();
+        desktop.info.OperatingSystem = OperatingSystem;
+        await configure();
+        later = await at.backUp();
+      });
+      after(removeProject);
+
+      it('raises no alarm after the next backup', assertNoAlarm);
+
+      it('restores a folder from the earlier backup, and restarts its container', async () => {
+        const started = await startedAt();
+        await assertRestoresPhoto(earlier, photos());
+        assert.notEqual(await startedAt(), started);
+      });
+
+      it('restores a file from the next backup by its reported name', () =>
+        assertRestoresPhoto(later, `${photos()}/a.jpg`));
+
+      it('backs up a folder by its reported name, and stores it under its own path', async () => {
+        const part = await at.backUp('--only', photos());
+        const listing = await at.cli.run(['ls', part, `folder/node1${at.machine.path('photos')}/`]);
+        assert.match(listing.out, /a\.jpg/);
+      });
     });
   });
 }
