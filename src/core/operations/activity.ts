@@ -4,20 +4,13 @@ import { redact } from '../util/redact';
 import { type ErrorInfo, fromErrorInfo, isCancellation, toErrorInfo } from '../errors';
 import type { AskKey, Log, ProgressUpdate, RunContext } from '../ports';
 
-export type ActivityKind =
-  | 'backup'
-  | 'restore'
-  | 'verify'
-  | 'delete'
-  | 'export'
-  | 'adopt'
-  | 'resume'
-  | 'recover'
-  | 'fetch'
-  | 'retention'
-  | 'prune'
-  | 'copy'
-  | 'rehearse';
+export const ACTIVITY_KINDS = ['backup','restore','undo','verify','delete','export','adopt','refill','resume','recover','fetch','retention','prune','copy','rehearse'] as const;
+export type ActivityKind = (typeof ACTIVITY_KINDS)[number];
+
+/** Whether the activity writes to the cluster from a backup. */
+export function writesFromBackup({ kind }: Pick<Activity, 'kind'>): boolean {
+  return kind === 'restore' || kind === 'undo';
+}
 
 /** An operation in the activity log, running or finished. */
 export interface Activity {

@@ -2,27 +2,13 @@ import * as z from 'zod';
 import { adviceSchema, fixSchema } from '../../core/adviceSchema';
 import { defined } from '../../core/util/defined';
 import { errorTable } from '../../core/errors';
-import type { Activity } from '../../core/operations/activity';
+import { type Activity, ACTIVITY_KINDS } from '../../core/operations/activity';
 import type { ProgressUpdate } from '../../core/ports';
 import { parseJson } from '../../core/util/parseJson';
 
 const startLine = z.object({
   event: z.literal('start'),
-  kind: z.enum([
-    'backup',
-    'restore',
-    'verify',
-    'delete',
-    'export',
-    'adopt',
-    'resume',
-    'recover',
-    'fetch',
-    'retention',
-    'prune',
-    'copy',
-    'rehearse',
-  ]),
+  kind: z.enum(ACTIVITY_KINDS),
   cluster: z.string(),
   subject: z.string().optional(),
   by: z.string(),
@@ -81,9 +67,18 @@ export function parseActivityLines(text: string): ActivityLine[] {
     if (!raw.startsWith('{')) continue;
     // A crash may have truncated this line. The lines before it are still valid.
     const line = parseJson(raw, anyLine);
-    if (line !== undefined) lines.push(line);
+    if (line !== undefined) lines.push(line.event === 'start' ? liftStartLine(line) : line);
   }
   return lines;
+}
+
+/** Releases before 2.0 logged an undo as a restore and a refill as an import, which only the subject told apart. */
+function liftStartLine(line: z.infer<typeof startLine>): z.infer<typeof startLine> {
+  const { kind, subject = '' } = line;
+  if (kind === 'adopt' && subject === 'copies') return { ...line, kind: 'refill', subject: undefined };
+  if (kind === 'restore' && /^undo from .+ to /.test(subject))
+    return { ...line, kind: 'undo', subject: subject.slice('undo '.length) };
+  return line;
 }
 
 /**

@@ -139,7 +139,7 @@ export function createRefillOperations(runtime: Runtime) {
         };
         return withRefillData(params.cluster, (data) => refill({ ...deps, data }, plan, c));
       };
-      const about = { kind: 'adopt', id, cluster, subject: 'copies' } as const;
+      const about = { kind: 'refill', id, cluster } as const;
       return record(about, context, run, undefined, ({ failed }) => failed[0]?.error);
     },
   };

@@ -96,13 +96,12 @@ export function createUndoOperations(runtime: Runtime) {
       context: RunContext,
     ): Promise<UndoResult> {
       const { activityId: id, cluster, plan } = params;
-      const subject = `undo from ${plan.from.name} to ${plan.to.name}`;
+      const subject = `from ${plan.from.name} to ${plan.to.name}`;
       const run = onCluster((deps, _, c) =>
         withSources(params, deps, c, (sources, on) => undo(sources, threaded(on), plan, c)),
       );
-      // Earlier releases read the same activity log, so an undo is recorded as a restore.
       const result = await record(
-        { kind: 'restore', id, cluster, subject },
+        { kind: 'undo', id, cluster, subject },
         context,
         (c) => run(params, c),
         ({ safetyBackup }) => safetyBackup,

@@ -6,7 +6,7 @@ import { dismiss } from '../ui/dismissal';
 import { ACTIVITY_LOG_SCHEME } from './activityLogDocuments';
 import type { Services } from '../services';
 import { ageText } from '../../text/figures';
-import { activityTitle, isRestore, type MachineActivity } from './activityRows';
+import { activityTitle, type MachineActivity } from './activityRows';
 import type { ActivityNode } from './activityTree';
 
 /** Cancels an activity of any window, command or agent. */
@@ -22,7 +22,7 @@ export async function showActivityLog(
 ): Promise<void> {
   const activity = node?.activity ?? (await pickAnyActivity(services))?.activity;
   if (activity === undefined) return;
-  if (node?.isClicked && isRestore(activity) && (await showRestore(services, activity))) return;
+  if (node?.isClicked && activity.kind === 'restore' && (await showRestore(services, activity))) return;
   const uri = vscode.Uri.from({
     scheme: ACTIVITY_LOG_SCHEME,
     path: `/${activityTitle(activity)}.log`,

@@ -2,7 +2,7 @@ import { basename, dirname } from 'node:path';
 import * as vscode from 'vscode';
 import { ownerText } from '../../host/state/activityOwnerLabel';
 import { commands } from '../../ids';
-import type { Activity } from '../../core/operations/activity';
+import { type Activity, writesFromBackup } from '../../core/operations/activity';
 import { samePath } from '../../core/util/paths';
 import type { ProgressUpdate } from '../../core/ports';
 import { withServer } from '../../runtime/cluster/clusterEntry';
@@ -13,7 +13,7 @@ import { amountText, phaseText, spanText } from '../../text/figures';
 import { Observable } from '../store/observable';
 import type { RowSheet } from '../../sheets/row';
 import { sheetTreeItem } from '../ui/renderSheet';
-import { activityTitle, foldActivities, isRefill, type MachineActivity } from './activityRows';
+import { activityTitle, foldActivities, type MachineActivity } from './activityRows';
 import { editorAdvice } from '../ui/messages/errorMessage';
 
 export interface ActivityNode {
@@ -159,7 +159,7 @@ export class ActivityTree extends Observable<undefined> {
           activity.by.split('@')[0],
       ],
       // The log does not record whether a restore has left objects out, so it is not green.
-      ...(state === 'done' && activity.kind === 'restore' && { tone: 'info' as const }),
+      ...(state === 'done' && writesFromBackup(activity) && { tone: 'info' as const }),
       title: `${ending === undefined ? '' : `${ending}: `}${activityTitle(activity)}${folderSuffix}`,
       facts: [
         [
@@ -172,7 +172,7 @@ export class ActivityTree extends Observable<undefined> {
         ['Started by', ownerText(activity.by)],
         ['Folder', from],
         ['Reason', activity.scheduled && 'scheduled by the policy'],
-        ['Subject', !isRefill(activity) && activity.subject],
+        ['Subject', activity.subject],
       ],
       notices: [
         error && { tone: 'bad', title: error.message, next: editorAdvice(error) },

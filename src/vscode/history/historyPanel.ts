@@ -7,6 +7,7 @@ import {
   type ShownHistory,
 } from '../../runtime/messages/historyMessages';
 import { changeTexts, type ShownVersion } from '../../core/contents/changeTexts';
+import { writesFromBackup } from '../../core/operations/activity';
 import { parseSelector } from '../../core/model/model';
 import { commands, pageTypes } from '../../ids';
 import { splitPath } from '../../sheets/versions';
@@ -179,7 +180,7 @@ export class HistoryPanel {
   #followRestores(): void {
     const activities = this.services.store.activitiesOf(this.#reader.subject.entry);
     const hasEnded = activities.some(
-      ({ kind, finished = '' }) => kind === 'restore' && Date.parse(finished) > this.#refreshed,
+      (activity) => writesFromBackup(activity) && Date.parse(activity.finished ?? '') > this.#refreshed,
     );
     if (hasEnded) this.#refreshWhenVisible();
   }

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { samePath } from '../../core/util/paths';
+import { writesFromBackup } from '../../core/operations/activity';
 import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { ClusterStore } from './clusterStore';
 import { Observable } from './observable';
@@ -70,10 +71,8 @@ export class ScheduledRuns extends Observable {
     // Another configuration may have a cluster of that name, whose restore must hide no problem of this one.
     return this.store
       .activitiesOf(entry)
-      .some(
-        ({ kind, state, from = folder }) =>
-          kind === 'restore' && state === 'running' && samePath(from, folder),
-      );
+      .filter(writesFromBackup)
+      .some(({ state, from = folder }) => state === 'running' && samePath(from, folder));
   }
 
   async #readAfterRestore(entry: ClusterEntry): Promise<void> {

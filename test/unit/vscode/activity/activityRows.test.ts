@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import {
-  activityTitle,
   foldActivities,
   type MachineActivity,
 } from '../../../../src/vscode/activity/activityRows';
@@ -66,11 +65,10 @@ describe('The rows of the Activity view', () => {
     }
   });
 
-  it('tell a refill from an import', () => {
-    assert.equal(
-      activityTitle(at(0, 'adopt', { subject: 'copies' })),
-      'Replace from copies in prod',
-    );
-    assert.equal(activityTitle(at(0, 'adopt', { subject: 'a.snap' })), 'Import a backup of prod');
+  it('fold the copy of a safety backup into the row of its restore or undo', () => {
+    assert.deepEqual(rowsOf(at(0, 'restore'), at(2, 'copy'), at(100, 'undo'), at(102, 'copy')), [
+      'undo100 copy102',
+      'restore0 copy2',
+    ]);
   });
 });
