@@ -28,7 +28,7 @@ import type { Manifest } from '../core/model/model';
 import type { NodeRename } from '../core/model/inventory';
 import { namingBetween, renamedId } from '../core/model/nodeRenames';
 import { isPartialScope } from '../core/backups/policyBackup';
-import type { ReadingOptions } from './read/dataReader';
+import type { ReadingOptions } from './read/openRepository';
 import { review } from './upkeep/verifyData';
 import { freeSpace } from './upkeep/freeSpace';
 import { takeInventory } from './upkeep/inventory';

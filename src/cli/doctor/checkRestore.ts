@@ -123,7 +123,7 @@ async function assertRepositoriesOpen(
   const { incremental } = manifest;
   if (incremental === undefined) return;
   const { folderOfFile } = await import('../../runtime/storage/dataOfSource');
-  const { openRepository } = await import('../../restic/read/dataReader');
+  const { openRepository } = await import('../../restic/read/openRepository');
   const options = {
     ...keys,
     backups: folderOfFile(path),

@@ -102,7 +102,10 @@ export interface ComparedPlace {
 export type WithShell = (work: (shell: HelperShell) => Promise<void>) => Promise<void>;
 
 /** Reads the repositories that belong to one stored file. Each call starts restic, and throws `restic.*`. */
-export interface DataReader {
+export type DataReader = RepositoryAccess & SnapshotBrowser & SnapshotUnpacker;
+
+/** Where a repository is, and who reads it. */
+export interface RepositoryAccess {
   /** Throws if restic, the repository or the snapshot is missing. Reads no data. */
   assertPresent(at: DataPath, signal: AbortSignal): Promise<void>;
   /**
@@ -120,6 +123,10 @@ export interface DataReader {
   isHelpersBucket(at: DataPath, signal: AbortSignal): Promise<boolean>;
   /** Returns the repository's folder on this machine. Undefined for a remote one. */
   folderOf(at: DataPath, signal: AbortSignal): Promise<string | undefined>;
+}
+
+/** Restores a snapshot with restic in a helper, and checks beforehand that this will work. */
+export interface SnapshotUnpacker {
   /** Tries the way on which `unpack` gets its data. Throws if restic in this helper can't open the repository in time. */
   assertReachable(shell: HelperShell, at: DataPath, context: RunContext): Promise<void>;
   /** Reads all data that `unpack` may need. A helper reads only its bucket, or a repository that `isMounted` in it. */
@@ -143,6 +150,10 @@ export interface DataReader {
   ): Promise<Survey>;
   /** Makes a folder equal to the snapshot's: deletes what is newer, writes what differs, verifies and flushes it. */
   unpack(shell: HelperShell, request: UnpackRequest, context: RunContext): Promise<void>;
+}
+
+/** Reads the entries and files of a snapshot on this machine. */
+export interface SnapshotBrowser {
   /** Lists one folder, which must exist. @param below its path from `at`, with one character for each byte */
   children(at: DataPath, below: string, signal: AbortSignal): AsyncIterable<DataChild>;
   /** Lists the folders from the top down to this one, as far as they exist. */

@@ -1,82 +1,58 @@
+import { advise, terminalCommand } from '../../core/advice';
 import { isRemote, locationText } from '../../core/copies/copyAddress';
-import type { Manifest } from '../../core/model/model';
-import type { DataReader, HelperShell, RunContext, UnpackRequest } from '../../core/ports';
+import type {
+  DataReader,
+  HelperShell,
+  RepositoryAccess,
+  RunContext,
+  SnapshotBrowser,
+  SnapshotUnpacker,
+  UnpackRequest,
+} from '../../core/ports';
 import { resticErrors } from '../errors';
 import { withFiles } from '../files';
-import { readPassword, type PasswordKeys } from '../passwords';
-import { findPlace } from '../places';
-import { assertResticInstalled } from '../program';
-import { Repository } from '../repository';
+import type { Repository } from '../repository';
 import { listChangedPaths } from './changedPaths';
 import { listEntries } from './entries';
 import { SavedEntries } from './inPlace/savedEntries';
+import { openRepository, type ReadingOptions } from './openRepository';
 import { withRawPaths } from './rawPaths';
 import { RemoteRepository } from './remote/remoteRepository';
 import { listChildren, listFoldersDownTo } from './trees';
-import { advise, terminalCommand } from '../../core/advice';
 
-export interface ReadingOptions extends PasswordKeys {
-  /** The folder or remote address that contains the backup's file. */
-  backups: string;
-  /** The user's state folder. */
-  state: string;
-  /** The manifest of a copy that has `hasHiddenData`. */
-  hiddenCopy?: Manifest | undefined;
-}
-
-/** @throws `restic.missing`, and as `readPassword` */
-export async function openRepository(
-  name: string,
-  options: ReadingOptions,
-  signal: AbortSignal,
-): Promise<Repository> {
-  const { backups, state, hiddenCopy: manifest } = options;
-  const place = await findPlace(backups, name);
-  await assertResticInstalled(signal);
-  if (manifest !== undefined) {
-    const { openHiddenCopy } = await import('./remote/hiddenCopy');
-    const { password, files } = await openHiddenCopy({ backups, manifest }, name, options, signal);
-    return new RemoteRepository(place, password, state, files);
-  }
-  const password = await readPassword(place.folder, options, signal);
-  return new (isRemote(place.address) ? RemoteRepository : Repository)(place, password, state);
-}
+/** Returns the same object for each call with one repository's name. */
+type Open<T> = (name: string, signal: AbortSignal) => Promise<T>;
 
 /** Readers take no lock, so they also work where they can't write. */
 export function openDataReader(options: ReadingOptions): DataReader {
-  const opened = new Map<string, SavedEntries>();
-  const savedIn = async (name: string, signal: AbortSignal) => {
-    const own = opened.get(name) ?? new SavedEntries(await openRepository(name, options, signal));
-    // Of several calls at once, all must get the same.
-    const saved = opened.get(name) ?? own;
-    opened.set(name, saved);
-    return saved;
+  const open = oncePerName((name, signal) => openRepository(name, options, signal));
+  return { ...repositoryAccess(open), ...snapshotBrowser(open), ...snapshotUnpacker(open) };
+}
+
+/** It stores results and not promises, so that cancelling one call fails no other. The first result counts for all. */
+function oncePerName<T>(create: Open<T>): Open<T> {
+  const results = new Map<string, T>();
+  return async (name, signal) => {
+    const created = results.get(name) ?? (await create(name, signal));
+    const first = results.get(name) ?? created;
+    results.set(name, first);
+    return first;
   };
-  const open = async (name: string, signal: AbortSignal) =>
-    (await savedIn(name, signal)).repository;
-  const unpacking = async (shell: HelperShell, request: UnpackRequest, context: RunContext) => {
-    const { Unpacking } = await import('./inPlace/unpack');
-    return new Unpacking(
-      await savedIn(request.repository, context.signal),
-      shell,
-      request,
-      context,
-    );
-  };
-  const present = new Set<string>();
+}
+
+function repositoryAccess(open: Open<Repository>): RepositoryAccess {
+  /** `REPOSITORY/snapshots/ID`. One listing answers for all snapshots of its repository. */
+  const seenSnapshots = new Set<string>();
   return {
-    async assertPresent({ repository, snapshot }, signal) {
-      const key = `${repository}/snapshots/${snapshot}`;
-      if (present.has(key)) return;
-      const found = await open(repository, signal);
-      const { address } = found.place;
-      const listed =
-        (found instanceof RemoteRepository ? found.hiddenFiles : undefined) ??
-        (await withFiles(address, (files) => files.list('snapshots', signal)));
-      for (const { name } of listed) present.add(`${repository}/${name}`);
-      if (present.has(key)) return;
+    async assertPresent({ repository: name, snapshot }, signal) {
+      const wanted = `${name}/snapshots/${snapshot}`;
+      if (seenSnapshots.has(wanted)) return;
+      const repository = await open(name, signal);
+      for (const file of await listSnapshotFiles(repository, signal))
+        seenSnapshots.add(`${name}/${file.name}`);
+      if (seenSnapshots.has(wanted)) return;
       throw resticErrors.noRepository({
-        message: `Snapshot ${snapshot.slice(0, 8)} is missing in the repository ${locationText(address)}.`,
+        message: `Snapshot ${snapshot.slice(0, 8)} is missing in the repository ${locationText(repository.place.address)}.`,
         next: advise`Use a copy or another backup. To see which backups are affected, run ${terminalCommand('verify')}.`,
       });
     },
@@ -85,34 +61,29 @@ export function openDataReader(options: ReadingOptions): DataReader {
       if (repository instanceof RemoteRepository)
         repository.helpersGetKeys = repository.place.address === bucket;
     },
-    async isHelpersBucket({ repository }, signal) {
+    async isHelpersBucket(at, signal) {
       const { isHelpersBucket } = await import('./inPlace/helperRestore');
-      return isHelpersBucket(await open(repository, signal));
+      return isHelpersBucket(await open(at.repository, signal));
     },
-    async folderOf({ repository }, signal) {
-      const { address } = (await open(repository, signal)).place;
+    async folderOf(at, signal) {
+      const { address } = (await open(at.repository, signal)).place;
       return isRemote(address) ? undefined : address;
     },
-    async assertReachable(shell, at, context) {
-      const { assertReachable } = await import('./inPlace/helperRestore');
-      await assertReachable(
-        { repository: await open(at.repository, context.signal), shell },
-        context,
-      );
-    },
-    async assertReadable(withShell, request, context) {
-      const { assertReadable } = await import('./inPlace/assertReadable');
-      await assertReadable(
-        await savedIn(request.repository, context.signal),
-        withShell,
-        request,
-        context,
-      );
-    },
-    survey: async (shell, request, context) =>
-      (await unpacking(shell, request, context)).survey(request.compares === true),
-    compareAhead: async (...args) => (await unpacking(...args)).compareAhead(),
-    unpack: async (...args) => (await unpacking(...args)).unpack(),
+  };
+}
+
+/** A bucket does not list hidden files, so all files of such a copy stand in for the listing. */
+async function listSnapshotFiles(
+  repository: Repository,
+  signal: AbortSignal,
+): Promise<Iterable<{ name: string }>> {
+  if (repository instanceof RemoteRepository && repository.hiddenFiles !== undefined)
+    return repository.hiddenFiles;
+  return withFiles(repository.place.address, (files) => files.list('snapshots', signal));
+}
+
+function snapshotBrowser(open: Open<Repository>): SnapshotBrowser {
+  return {
     async *children(at, below, signal) {
       yield* listChildren(await open(at.repository, signal), at, below, signal);
     },
@@ -132,6 +103,40 @@ export function openDataReader(options: ReadingOptions): DataReader {
     async *dump({ repository, snapshot, path }, signal) {
       const args = ['dump', '--no-lock', snapshot, path];
       yield* (await open(repository, signal)).stream(args, { purpose: 'read data from', signal });
+    },
+  };
+}
+
+/** Its code loads late, because only a restore needs it. */
+function snapshotUnpacker(open: Open<Repository>): SnapshotUnpacker {
+  // The steps of a restore share what the earlier ones have listed, compared and verified.
+  const savedEntriesOf = oncePerName(
+    async (name, signal) => new SavedEntries(await open(name, signal)),
+  );
+  async function unpacking(shell: HelperShell, request: UnpackRequest, context: RunContext) {
+    const { Unpacking } = await import('./inPlace/unpack');
+    const saved = await savedEntriesOf(request.repository, context.signal);
+    return new Unpacking(saved, shell, request, context);
+  }
+  return {
+    async assertReachable(shell, at, context) {
+      const { assertReachable } = await import('./inPlace/helperRestore');
+      const repository = await open(at.repository, context.signal);
+      await assertReachable({ repository, shell }, context);
+    },
+    async assertReadable(withShell, request, context) {
+      const { assertReadable } = await import('./inPlace/assertReadable');
+      const saved = await savedEntriesOf(request.repository, context.signal);
+      await assertReadable(saved, withShell, request, context);
+    },
+    async survey(shell, request, context) {
+      return (await unpacking(shell, request, context)).survey(request.compares === true);
+    },
+    async compareAhead(shell, request, context) {
+      return (await unpacking(shell, request, context)).compareAhead();
+    },
+    async unpack(shell, request, context) {
+      await (await unpacking(shell, request, context)).unpack();
     },
   };
 }

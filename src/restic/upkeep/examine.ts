@@ -6,7 +6,7 @@ import type { RunContext } from '../../core/ports';
 import { resticErrors } from '../errors';
 import { withFiles, type RepositoryFiles } from '../files';
 import { placeOf, readRecord, type RepositoryPlace } from '../places';
-import { openRepository, type ReadingOptions } from '../read/dataReader';
+import { openRepository, type ReadingOptions } from '../read/openRepository';
 import type { Repository } from '../repository';
 import { findAffected } from './affectedSnapshots';
 import { duringPhase } from './commands';

@@ -27,7 +27,7 @@ import {
   type RepositoryRecord,
   writeRecord,
 } from '../places';
-import { openRepository, type ReadingOptions } from '../read/dataReader';
+import { openRepository, type ReadingOptions } from '../read/openRepository';
 import type { Repository } from '../repository';
 import { duringPhase } from './commands';
 import { takeInventory } from './inventory';

@@ -3,7 +3,7 @@ import type { IncrementalData } from '../../core/model/incrementalData';
 import type { DataResult } from '../../core/operations/verify/dataResult';
 import type { BackupFolder, RunContext } from '../../core/ports';
 import { resticErrors } from '../errors';
-import type { ReadingOptions } from '../read/dataReader';
+import type { ReadingOptions } from '../read/openRepository';
 import { examine, type ExamineRequest } from './examine';
 import { damageFinder, markBackups } from './markBackups';
 import type { Findings } from './records';

@@ -7,7 +7,7 @@ import { runWithLock, writeIfPossible } from '../../core/operations/optionalWrit
 import { readTrustedTime } from '../../core/operations/prune/runTimes';
 import type { BackupFolder, DecryptionSecrets, RunContext } from '../../core/ports';
 import { succeeds } from '../../core/util/catchErrors';
-import type { ReadingOptions } from '../../restic/read/dataReader';
+import type { ReadingOptions } from '../../restic/read/openRepository';
 
 const hasRepositories = (backups: string) => succeeds(lstat(join(backups, REPOSITORIES_FOLDER)));
 

@@ -9,7 +9,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { findBackupFiles } from '../../../src/runtime/reading/backupFiles';
 import { filesInFolder, withStore } from '../../../src/restic/files';
-import { openRepository } from '../../../src/restic/read/dataReader';
+import { openRepository } from '../../../src/restic/read/openRepository';
 import { ensureDebianPackage } from '../../programs/debian';
 import { noLog } from '../../programs/log';
 import { allowAllBut, startMinio, type RunningMinio } from '../../programs/storage/minio';

@@ -4,7 +4,7 @@ import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Progress } from '../../../../src/core/ports';
-import { openRepository } from '../../../../src/restic/read/dataReader';
+import { openRepository } from '../../../../src/restic/read/openRepository';
 import { run, startProcess } from '../../../programs/processes';
 import { testsAllCrashes } from '../../../support/crash/points';
 import { expectError } from '../../../support/expectError';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { openRepository } from '../../../../src/restic/read/dataReader';
+import { openRepository } from '../../../../src/restic/read/openRepository';
 import { importDatabases } from '../../../programs/docker/databaseImage';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { startSwarm, type RunningSwarm } from '../../../programs/docker/swarm';

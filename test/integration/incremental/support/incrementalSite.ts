@@ -10,7 +10,8 @@ import type { IncrementalData } from '../../../../src/core/model/incrementalData
 import type { Manifest } from '../../../../src/core/model/model';
 import { backUp } from '../../../../src/core/operations/backup/backup';
 import type { BackupOptions } from '../../../../src/core/operations/backup/backupRequest';
-import { openDataReader, type ReadingOptions } from '../../../../src/restic/read/dataReader';
+import { openDataReader } from '../../../../src/restic/read/dataReader';
+import type { ReadingOptions } from '../../../../src/restic/read/openRepository';
 import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
 import { run } from '../../../programs/processes';
 import { oneForAllTests } from '../../../programs/sharing';

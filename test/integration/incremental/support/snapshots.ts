@@ -1,5 +1,5 @@
 import { json } from 'node:stream/consumers';
-import { openRepository } from '../../../../src/restic/read/dataReader';
+import { openRepository } from '../../../../src/restic/read/openRepository';
 import { NEVER, type IncrementalSite, type MadeIncremental } from './incrementalSite';
 
 export interface ResticSnapshot {

@@ -7,7 +7,7 @@ import { createOperations } from '../../../../src/runtime/operations';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { verdictOf } from '../../../../src/core/verdict/verdict';
 import type { DecryptionSecrets } from '../../../../src/core/ports';
-import { openRepository } from '../../../../src/restic/read/dataReader';
+import { openRepository } from '../../../../src/restic/read/openRepository';
 import { withFiles } from '../../../../src/restic/files';
 import { placeOf } from '../../../../src/restic/places';
 import { backupTreeRow } from '../../../../src/sheets/rows/backupRow';
