@@ -1,17 +1,19 @@
+import { type RawName, textToRaw } from '../core/util/fileName';
+
 /** Returns restic's pattern for exactly this path, on Linux. */
 export function literalPattern(path: string): string {
   return path.replace(/[\\*?[]/g, '\\$&');
 }
 
-const ONLY_LINE_FEED = Buffer.from('[^\x01-\t\v-\u{10FFFF}]').toString('latin1');
+const ONLY_LINE_FEED = textToRaw('[^\x01-\t\v-\u{10FFFF}]');
 
 /**
  * Returns the line for a path in a file of patterns. restic expands variables and trims lines there, and a final slash
  * means nothing.
  *
- * @param path absolute, with one character for each byte
+ * @param path absolute
  */
-export function patternLine(path: string): string {
+export function patternLine(path: RawName): string {
   const pattern = literalPattern(path).replace(/^\/$/, '/*');
   return `${pattern.replace(/\$/g, '$$$$').replaceAll('\n', ONLY_LINE_FEED)}/\n`;
 }

@@ -1,11 +1,12 @@
 import { headerBlock } from './headerBlock';
+import { type RawName, textToRaw } from '../../core/util/fileName';
 import { renameTarEntry } from './renamedEntry';
 import { paddingOf, TAR_BLOCK_BYTES, type TarEntry } from './tarHeaders';
 
-/** A folder, or a link if it has a `link`. Paths have one character for each byte. */
+/** A folder, or a link if it has a `link`. */
 export interface EmptyEntry extends Partial<Pick<TarEntry, 'mode' | 'uid' | 'gid' | 'mtime'>> {
-  path: string;
-  link?: string;
+  path: RawName;
+  link?: RawName;
   isSymbolic?: boolean;
 }
 
@@ -28,7 +29,7 @@ function headersOf(entry: EmptyEntry, size?: number): Buffer {
   const { mode = 0, uid = 0, gid = 0, mtime = 0, link } = entry;
   const linkFlag = entry.isSymbolic === true ? '2' : '1';
   const header = headerBlock({
-    name: 'entry',
+    name: textToRaw('entry'),
     typeFlag: size !== undefined ? '0' : link === undefined ? '5' : linkFlag,
     mode: mode & 0o7777,
     uid,

@@ -1,3 +1,10 @@
+import {
+  childName,
+  EMPTY_NAME,
+  type RawName,
+  rawToText,
+  type TextName,
+} from '../../core/util/fileName';
 import { snapshotErrors } from '../snapshotErrors';
 import type { TarEntry } from './tarHeaders';
 
@@ -47,7 +54,7 @@ export class EntryChecker {
   private entries = 0;
   private holes = 0;
   private linkBytes = 0;
-  private readonly links = new Set<string>();
+  private readonly links = new Set<RawName>();
 
   /** @param what for messages: `volumes/node1/data` */
   constructor(
@@ -58,9 +65,9 @@ export class EntryChecker {
   /**
    * Throws `snapshot.escapes`, `snapshot.deviceNode`, `snapshot.badName`, `snapshot.bomb`.
    *
-   * @returns the normalized path, one character for each byte; empty for the root
+   * @returns the normalized path; empty for the root
    */
-  check(entry: TarEntry): string {
+  check(entry: TarEntry): RawName {
     if (++this.entries > this.limits.entries) {
       throw this.bombError(`has over ${this.limits.entries} entries`);
     }
@@ -85,21 +92,21 @@ export class EntryChecker {
     return path;
   }
 
-  private checkSymlink(entry: TarEntry, path: string): void {
+  private checkSymlink(entry: TarEntry, path: RawName): void {
     if (entry.rawLink === '' || entry.rawLink.length >= MAX_PATH_BYTES || hasNul(entry.rawLink)) {
       throw this.badNameError(entry, 'leads to no possible name');
     }
     this.trackLink(path);
   }
 
-  private checkHardLink(entry: TarEntry, path: string): void {
+  private checkHardLink(entry: TarEntry, path: RawName): void {
     const target = this.normalizeSafePath(entry, entry.rawLink, 'the file it is a hard link to');
     if (target === '' || path === '') throw this.escapesError(entry, 'a hard link to a folder');
     // A hard link to a symbolic link is itself a symbolic link.
     if (this.links.has(target)) this.trackLink(path);
   }
 
-  private trackLink(path: string): void {
+  private trackLink(path: RawName): void {
     this.linkBytes += path.length;
     if (this.linkBytes > MAX_LINK_BYTES) {
       throw this.bombError(`has links whose paths have over ${MAX_LINK_BYTES >> 20} MiB together`);
@@ -111,19 +118,22 @@ export class EntryChecker {
   }
 
   /** Returns the path without empty parts and dots. Throws if it leaves the volume or goes through a link. */
-  private normalizeSafePath(entry: TarEntry, raw: string, subject: string): string {
+  private normalizeSafePath(entry: TarEntry, raw: RawName, subject: string): RawName {
     if (hasNul(raw)) throw this.badNameError(entry, `${subject} contains a NUL character`);
     if (raw.length > MAX_PATH_BYTES) throw this.badNameError(entry, `${subject} is too long`);
     if (raw.startsWith('/')) throw this.escapesError(entry, `${subject} is absolute`);
-    let path = '';
+    let path = EMPTY_NAME;
     for (const part of raw.split('/')) {
       if (part === '' || part === '.') continue;
       if (part === '..') throw this.escapesError(entry, `${subject} leads up with ".."`);
       if (part.length > MAX_NAME_BYTES) throw this.badNameError(entry, `${subject} is too long`);
       if (path !== '' && this.links.has(path)) {
-        throw this.escapesError(entry, `${subject} leads through the link ${quotePath(path)}`);
+        throw this.escapesError(
+          entry,
+          `${subject} leads through the link ${quotePath(rawToText(path))}`,
+        );
       }
-      path = path === '' ? part : `${path}/${part}`;
+      path = childName(path, part);
     }
     return path;
   }
@@ -149,6 +159,6 @@ function hasNul(raw: string): boolean {
   return raw.includes('\0');
 }
 
-function quotePath(path: string): string {
+function quotePath(path: TextName): string {
   return JSON.stringify(path.length > 200 ? `${path.slice(0, 200)}…` : path);
 }

@@ -1,5 +1,6 @@
 import { createHash, type Hash } from 'node:crypto';
 import { counted, countText } from '../../text/figures';
+import type { RawName } from '../../core/util/fileName';
 import { isExtraAttribute } from './extraAttributes';
 import { HoleCounter, mayBeSparse } from './holes';
 import type { TarEntry, TarEntryType } from './tarHeaders';
@@ -21,8 +22,8 @@ export interface EntryState {
   hasLostTime?: true;
   /** As `HoleCounter.savedBytes`. */
   savedBytes?: number | undefined;
-  /** The target of a symbolic link, or the first path of a hard-linked file. One character for each byte. */
-  link: string;
+  /** The target of a symbolic link, or the first path of a hard-linked file. */
+  link: RawName;
   /** `major:minor`. */
   device: string;
   /** The extended attributes that Docker reports, such as file capabilities. */
@@ -38,7 +39,7 @@ export function isRestorableTime(seconds: number): boolean {
 }
 
 /** Removes a leading `./` and a trailing slash from a raw entry path or hard link target. */
-export function normalizeEntryPath(raw: string): string {
+export function normalizeEntryPath(raw: RawName): RawName {
   return raw.replace(/^(\.?\/)+|^\.$/, '').replace(/\/$/, '');
 }
 
@@ -46,17 +47,17 @@ interface Options {
   /** For messages: "The tar of volumes/node1/data". */
   what: string;
   /** Other entries are not reported, and their content is not hashed. */
-  isWanted?: (path: string, entry: TarEntry) => boolean;
+  isWanted?: (path: RawName, entry: TarEntry) => boolean;
 }
 
 /** Reads a streamed tar, and reports the `EntryState` of each entry. */
 export class EntryStateReader {
   private readonly reader: TarReader;
-  private entry: { path: string; entry: TarEntry; hash: Hash | undefined } | undefined;
+  private entry: { path: RawName; entry: TarEntry; hash: Hash | undefined } | undefined;
   private holes: HoleCounter | undefined;
 
   constructor(
-    private readonly onEntry: (path: string, state: EntryState) => void,
+    private readonly onEntry: (path: RawName, state: EntryState) => void,
     { what, isWanted = () => true }: Options,
   ) {
     this.reader = new TarReader(

@@ -1,5 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
-import { pathName } from '../../core/contents/pathName';
+import { type RawName, rawToShown } from '../../core/util/fileName';
 import { fileMetadata } from '../../core/contents/storedFile';
 import type { FileVisitor, GzipPiece } from '../../core/ports';
 import type { TarEntry } from './tarHeaders';
@@ -68,8 +68,8 @@ export class TarFileReporter {
     });
   }
 
-  private pathOf(raw: string): string {
-    return this.folder + pathName(Buffer.from(raw.replace(/^(\.?\/)+/, ''), 'latin1'));
+  private pathOf(raw: RawName): string {
+    return this.folder + rawToShown(raw.replace(/^(\.?\/)+/, ''));
   }
 }
 

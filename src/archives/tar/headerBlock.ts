@@ -1,11 +1,12 @@
+import type { RawName } from '../../core/util/fileName';
 import { TAR_BLOCK_BYTES, writeHeaderChecksum } from './tarHeaders';
 
 export const NAME_FIELD_BYTES = 100;
 
-/** Names have one character for each byte. One that does not fit is cut off, so it needs a pax record too. */
+/** A name that does not fit is cut off, so it needs a pax record too. */
 interface HeaderFields {
-  name: string;
-  link?: string;
+  name: RawName;
+  link?: RawName;
   typeFlag: string;
   mode: number;
   uid?: number;

@@ -1,5 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
+import { type RawName, rawToText, type TextName } from '../../core/util/fileName';
 import { snapshotErrors } from '../snapshotErrors';
 import { INCOMPLETE_MARK } from './entryChecker';
 import { TAR_BLOCK_BYTES, type TarEntry } from './tarHeaders';
@@ -10,14 +11,14 @@ const SLASH = 0x2f;
 
 /** The last entry that an earlier attempt has reached. */
 interface ResumePoint {
-  path: string;
+  path: RawName;
   /** It was output only in part or not at all, so the next attempt outputs it again. */
   isUnfinished: boolean;
 }
 
 /** The entry that is being read. */
 interface CurrentEntry {
-  path: string;
+  path: RawName;
   /** The offset of its header in this attempt. */
   start: number;
   /**
@@ -37,8 +38,7 @@ interface CurrentEntry {
  * filepath.Walk). A truncated file is padded with zeros and appears again in full; unpacking keeps the later entry.
  */
 export class JoinedTar {
-  /** Files that were truncated and missing in the next attempt. They end in zeros. */
-  readonly truncatedFiles = new Set<string>();
+  private readonly truncated = new Set<RawName>();
   private reader: TarReader;
   private resumePoint: ResumePoint | undefined;
   private entry: CurrentEntry | undefined;
@@ -51,6 +51,11 @@ export class JoinedTar {
   /** @param what for messages: "The tar of volumes/node1/data" */
   constructor(private readonly what: string) {
     this.reader = this.newReader();
+  }
+
+  /** Files that were truncated and missing in the next attempt. They end in zeros. */
+  get truncatedFiles(): TextName[] {
+    return [...this.truncated].map(rawToText);
   }
 
   /** Identifies where the next attempt would resume. A changed value means progress. */
@@ -88,7 +93,7 @@ export class JoinedTar {
       const isCut = state === 'passing' && reader.missingBytes > 0;
       this.resumePoint = { path, isUnfinished: isCut || state === 'heldBack' };
       if (isCut) {
-        this.truncatedFiles.add(path);
+        this.truncated.add(path);
         for (let left = reader.missingBytes; left > 0; left -= ZEROS.length) {
           yield ZEROS.subarray(0, left);
         }
@@ -137,7 +142,7 @@ export class JoinedTar {
       this.entry = { path, start, state: 'skipped' };
       return;
     }
-    this.truncatedFiles.delete(path);
+    this.truncated.delete(path);
     this.entry = { path, start, state: stored > 0 ? 'heldBack' : 'passing' };
   }
 
@@ -172,11 +177,11 @@ export class JoinedTar {
   }
 }
 
-function normalizePath(path: string): string {
+function normalizePath(path: RawName): RawName {
   return path.replace(/^\.\/?/, '').replace(/\/$/, '');
 }
 
-function isAfterResumePoint(path: string, from: ResumePoint): boolean {
+function isAfterResumePoint(path: RawName, from: ResumePoint): boolean {
   const found = compareWalkOrder(path, from.path);
   return found > 0 || (found === 0 && from.isUnfinished);
 }

@@ -1,4 +1,5 @@
 import { headerBlock } from './headerBlock';
+import { type RawName, rawToBytes, textToRaw } from '../../core/util/fileName';
 import {
   TAR_BLOCK_BYTES,
   numberField,
@@ -9,11 +10,11 @@ import {
   XATTR,
 } from './tarHeaders';
 
-/** New names for a tar entry, with one character for each byte. */
+/** New names for a tar entry. */
 export interface EntryNames {
-  path?: string;
+  path?: RawName;
   /** The target of a hard link. */
-  link?: string;
+  link?: RawName;
   owner?: { uid: number; gid: number };
   /** Its content does not follow. */
   isEmptied?: boolean;
@@ -25,6 +26,7 @@ export interface EntryNames {
 
 /** Maps the pax keys for names to the equivalent GNU header types. */
 const GNU_NAME_TYPES = { path: 'L', linkpath: 'K' } as const;
+const PAX_HEADER_NAME = textToRaw('PaxHeaders.0/entry');
 const SPARSE_NAME = 'GNU.sparse.name';
 const PREFIX_OFFSET = 345;
 
@@ -53,15 +55,14 @@ export function renameTarEntry(head: Buffer, names: EntryNames): Buffer {
       for (const { key, value } of parsePaxRecords(content) ?? []) records.set(key, value);
     }
     for (const [key, long] of Object.entries(GNU_NAME_TYPES)) {
-      if (type === long) records.set(key, Buffer.from(textField(content, 0, size), 'latin1'));
+      if (type === long) records.set(key, rawToBytes(textField(content, 0, size)));
     }
     at += TAR_BLOCK_BYTES + size + paddingOf(size);
   }
-  if (path !== undefined) records.set('path', Buffer.from(path, 'latin1'));
+  if (path !== undefined) records.set('path', rawToBytes(path));
   // Readers prefer this name to `path`.
-  if (path !== undefined && records.has(SPARSE_NAME))
-    records.set(SPARSE_NAME, Buffer.from(path, 'latin1'));
-  if (link !== undefined) records.set('linkpath', Buffer.from(link, 'latin1'));
+  if (path !== undefined && records.has(SPARSE_NAME)) records.set(SPARSE_NAME, rawToBytes(path));
+  if (link !== undefined) records.set('linkpath', rawToBytes(link));
   for (const [key, id] of Object.entries(owner ?? {})) records.set(key, Buffer.from(String(id)));
   if (isEmptied === true) records.set('size', Buffer.from('0'));
   for (const [name, value] of attributes ?? []) records.set(XATTR + name, value);
@@ -80,7 +81,7 @@ export function withPaxRecords(mainHeader: Buffer, records: ReadonlyMap<string, 
   const content = Buffer.concat([...records].map(([key, value]) => paxRecord(key, value)));
   const padding = Buffer.alloc(paddingOf(content.length));
   const header = headerBlock({
-    name: 'PaxHeaders.0/entry',
+    name: PAX_HEADER_NAME,
     typeFlag: 'x',
     mode: 0o644,
     size: content.length,
@@ -99,6 +100,12 @@ function paxRecord(key: string, value: Buffer): Buffer {
 /** Returns the header, the content and the padding of a file that only its owner may read. */
 export function plainMember(name: string, parts: readonly Buffer[], time: number): Buffer[] {
   const size = parts.reduce((sum, { length }) => sum + length, 0);
-  const header = headerBlock({ name, typeFlag: '0', mode: 0o600, size, mtime: time });
+  const header = headerBlock({
+    name: textToRaw(name),
+    typeFlag: '0',
+    mode: 0o600,
+    size,
+    mtime: time,
+  });
   return [header, ...parts, Buffer.alloc(paddingOf(size))].filter(({ length }) => length > 0);
 }

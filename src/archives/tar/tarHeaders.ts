@@ -1,3 +1,11 @@
+import {
+  bytesToRaw,
+  childName,
+  EMPTY_NAME,
+  latin1ToRaw,
+  type RawName,
+  rawToText,
+} from '../../core/util/fileName';
 import { defined } from '../../core/util/defined';
 import { ACCESS_ACL, DEFAULT_ACL, parseAcl } from './extraAttributes';
 
@@ -8,8 +16,8 @@ export type TarEntryType =
 export interface TarEntry {
   /** As stored in the tar. A folder's path ends with a slash. */
   path: string;
-  /** The bytes of the path, one character each. Use this for comparisons, because names need not be UTF-8. */
-  rawPath: string;
+  /** Use this for comparisons, because names need not be UTF-8. */
+  rawPath: RawName;
   type: TarEntryType;
   /** The size of the restored file in bytes, including the holes of a sparse file. */
   size: number;
@@ -24,7 +32,7 @@ export interface TarEntry {
   mtime: number;
   /** The target of a link. Empty for other types. */
   linkname: string;
-  rawLink: string;
+  rawLink: RawName;
   /** For a device, `major:minor`. */
   device?: string;
   /** Extended attributes by name. */
@@ -72,19 +80,19 @@ function base256(block: Buffer, start: number, length: number): number | undefin
   return Number.isSafeInteger(value) ? value : undefined;
 }
 
-/** Reads a text field up to its NUL, with one character for each byte. */
-export function textField(block: Buffer, start: number, length: number): string {
+/** Reads a text field up to its NUL. */
+export function textField(block: Buffer, start: number, length: number): RawName {
   const zero = block.indexOf(0, start);
   const end = zero < 0 || zero > start + length ? start + length : zero;
-  return block.toString('latin1', start, end);
+  return bytesToRaw(block, start, end);
 }
 
 /** Reads the name of a header. Only POSIX ustar has a prefix field; GNU stores times there. */
-export function nameField(block: Buffer): string {
+export function nameField(block: Buffer): RawName {
   const name = textField(block, 0, 100);
   const isPosix = block.toString('latin1', 257, 263) === 'ustar\0';
-  const prefix = isPosix ? textField(block, 345, 155) : '';
-  return prefix === '' ? name : `${prefix}/${name}`;
+  const prefix = isPosix ? textField(block, 345, 155) : EMPTY_NAME;
+  return childName(prefix, name);
 }
 
 export function hasValidChecksum(block: Buffer): boolean {
@@ -110,12 +118,6 @@ export function isEmptyBlock(block: Buffer): boolean {
 /** Returns the number of bytes that pad a content to a whole block. */
 export function paddingOf(size: number): number {
   return (TAR_BLOCK_BYTES - (size % TAR_BLOCK_BYTES)) % TAR_BLOCK_BYTES;
-}
-
-/** Decodes a string with one character for each byte as UTF-8. Invalid bytes become U+FFFD. */
-export function decodeRawName(bytes: string): string {
-  // eslint-disable-next-line no-control-regex
-  return /[^\x00-\x7f]/.test(bytes) ? Buffer.from(bytes, 'latin1').toString('utf8') : bytes;
 }
 
 /**
@@ -171,8 +173,8 @@ export class ExtendedHeaders {
   /** The total size of their contents. */
   bytes = 0;
   private type = '';
-  private longName: string | undefined;
-  private longLink: string | undefined;
+  private longName: RawName | undefined;
+  private longLink: RawName | undefined;
   private readonly records = new Map<string, Buffer>();
 
   /** Whether a type flag marks a header that describes the next entry or all entries. */
@@ -210,9 +212,9 @@ export class ExtendedHeaders {
     return undefined;
   }
 
-  /** Returns the value of a record, with one character for each byte. */
-  text(key: string): string | undefined {
-    return this.records.get(key)?.toString('latin1');
+  text(key: string): RawName | undefined {
+    const value = this.records.get(key);
+    return value && bytesToRaw(value);
   }
 
   /** Returns the integer in a record: NaN if it is invalid, undefined if the record is missing. */
@@ -223,11 +225,11 @@ export class ExtendedHeaders {
     return Number.isSafeInteger(value) ? value : NaN;
   }
 
-  get path(): string | undefined {
+  get path(): RawName | undefined {
     return this.text('GNU.sparse.name') ?? this.text('path') ?? this.longName;
   }
 
-  get link(): string | undefined {
+  get link(): RawName | undefined {
     return this.text('linkpath') ?? this.longLink;
   }
 
@@ -243,7 +245,8 @@ export class ExtendedHeaders {
       const acl = aclName && parseAcl(value.toString());
       if (aclName && acl) (found ??= new Map<string, Buffer>()).set(aclName, acl);
       if (!key.startsWith(XATTR)) continue;
-      (found ??= new Map<string, Buffer>()).set(decodeRawName(key.slice(XATTR.length)), value);
+      const name = rawToText(latin1ToRaw(key.slice(XATTR.length)));
+      (found ??= new Map<string, Buffer>()).set(name, value);
     }
     return found;
   }
@@ -276,17 +279,17 @@ export function parseTarEntry(block: Buffer, extensions: ExtendedHeaders): TarEn
   const rawLink =
     type === 'symlink' || type === 'hardlink'
       ? (extensions.link ?? textField(block, 157, 100))
-      : '';
+      : EMPTY_NAME;
   const { xattrs } = extensions;
   const isSparse = flag === 'S' || extensions.isSparse;
   const isDevice = type === 'character' || type === 'block';
   const device = isDevice ? `${numberField(block, 329, 8)}:${numberField(block, 337, 8)}` : '';
   return {
-    path: decodeRawName(rawPath),
+    path: rawToText(rawPath),
     rawPath,
     type,
     ...numbers,
-    linkname: decodeRawName(rawLink),
+    linkname: rawToText(rawLink),
     rawLink,
     ...(isSparse && { sparse: true }),
     ...(isDevice && { device }),

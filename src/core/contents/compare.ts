@@ -2,7 +2,7 @@ import { throwIfCancelled } from '../errors';
 import type { ContentsQuery, ContentsObject, CoverageRule, DatabaseChange } from '../ports';
 import { type Fingerprints, isSameVersion, lacksValue } from './fingerprint';
 import { comparePaths } from './pathIndex';
-import { pathBytes } from './pathName';
+import { shownToText } from '../util/fileName';
 import { findShare, sharesIn, type SharePaths } from './sharePaths';
 import { gitignoreTest } from '../util/gitignore';
 import type { Differences, DifferenceCounts } from '../model/model';
@@ -166,7 +166,7 @@ function applies({ prefix, depth, patterns, except, server }: CoverageRule, path
   return (
     path.startsWith(prefix) &&
     path.split('/').length >= depth &&
-    (patterns === undefined || testOf(patterns)(pathBytes(path.slice(prefix.length)).toString()))
+    (patterns === undefined || testOf(patterns)(shownToText(path.slice(prefix.length))))
   );
 }
 

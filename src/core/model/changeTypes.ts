@@ -4,6 +4,8 @@
  * `restore --json` prints these members. `kind` is the kind of the object, such as `service`, and not one of these types.
  */
 
+import type { RawName } from '../util/fileName';
+
 /**
  * What happens to one object.
  *
@@ -168,7 +170,7 @@ export interface EnvironmentDataChange extends ObjectChange {
    * Set for a path with hard links to files outside of it, which are not restored. Each pair has such a file, and the
    * link that gets its content. Both are named as in the export's tar.
    */
-  linkedContents?: [firstName: string, link: string][];
+  linkedContents?: [firstName: RawName, link: RawName][];
 }
 
 /** How the rows of a table or a database in a backup differ from the rows in the cluster. */

@@ -4,7 +4,23 @@ import { redact } from '../util/redact';
 import { type ErrorInfo, fromErrorInfo, isCancellation, toErrorInfo } from '../errors';
 import type { AskKey, Log, ProgressUpdate, RunContext } from '../ports';
 
-export const ACTIVITY_KINDS = ['backup','restore','undo','verify','delete','export','adopt','refill','resume','recover','fetch','retention','prune','copy','rehearse'] as const;
+export const ACTIVITY_KINDS = [
+  'backup',
+  'restore',
+  'undo',
+  'verify',
+  'delete',
+  'export',
+  'adopt',
+  'refill',
+  'resume',
+  'recover',
+  'fetch',
+  'retention',
+  'prune',
+  'copy',
+  'rehearse',
+] as const;
 export type ActivityKind = (typeof ACTIVITY_KINDS)[number];
 
 /** Whether the activity writes to the cluster from a backup. */

@@ -1,3 +1,4 @@
+import type { RawName, TextName } from '../util/fileName';
 import type { NodeRename } from '../model/inventory';
 import type { Readable } from 'node:stream';
 import type { DataContent, RepositoryRef } from '../model/incrementalData';
@@ -8,10 +9,10 @@ import type { EncryptionRequest } from './encryption';
 
 /** A file, folder or link in a snapshot. */
 export interface DataEntry {
-  /** Absolute in the snapshot. Each byte that is not UTF-8 appears as U+FFFD. */
-  path: string;
-  /** A path that is not UTF-8, with one character for each byte. Only `exactEntries` sets it. */
-  rawPath?: string;
+  /** Absolute in the snapshot. */
+  path: TextName;
+  /** A path that is not UTF-8. Only `exactEntries` sets it. */
+  rawPath?: RawName;
   type: 'file' | 'directory' | 'symlink' | 'character' | 'block' | 'fifo';
   size: number;
   /** As for `chmod`. */
@@ -25,14 +26,13 @@ export interface DataEntry {
   inode: string;
   /** How many names it had on its machine. */
   links: number;
-  /** The target of a symbolic link, with one character for each byte. */
-  link: string;
+  /** The target of a symbolic link. */
+  link: RawName;
 }
 
 /** An entry of a folder, with all that restic has stored about it. */
 export interface DataChild extends Omit<DataEntry, 'path'> {
-  /** With one character for each byte. */
-  name: string;
+  name: RawName;
   /** `major:minor`. */
   device: string;
   xattrs: ReadonlyMap<string, Buffer>;
@@ -48,8 +48,8 @@ export interface PlacedEntry extends Pick<
   DataEntry,
   'size' | 'mode' | 'uid' | 'gid' | 'inode' | 'links'
 > {
-  /** Relative to the place, with one character for each byte. */
-  name: string;
+  /** Relative to the place. */
+  name: RawName;
   type: DataEntry['type'] | 'socket';
   /** `major:minor` of a character device, and otherwise empty. */
   device: string;
@@ -62,13 +62,13 @@ export interface PlacedEntry extends Pick<
 /** `path` is a folder, in the snapshot and in the helper. Other paths are like `PlacedEntry.name`. */
 export interface UnpackRequest extends DataPath, Partial<Pick<DataContent, 'time' | 'bytes'>> {
   /** Default: everything. One that the snapshot lacks is deleted. */
-  include?: readonly string[] | undefined;
+  include?: readonly RawName[] | undefined;
   /** Neither written nor deleted, with all that is below them. */
-  exclude?: readonly string[] | undefined;
+  exclude?: readonly RawName[] | undefined;
   /** Excluded only if the snapshot lacks them. */
-  neverDeleted?: readonly string[] | undefined;
+  neverDeleted?: readonly RawName[] | undefined;
   /** Excludes further paths. */
-  isLeftAlone?: ((name: string, live?: PlacedEntry, saved?: PlacedEntry) => boolean) | undefined;
+  isLeftAlone?: ((name: RawName, live?: PlacedEntry, saved?: PlacedEntry) => boolean) | undefined;
   /** The folder itself keeps its owner and mode, which only root may set. */
   keepsTop?: boolean | undefined;
   /** Files get the ACLs of NFS 4 that the storage gives them, because it may refuse others. */
@@ -154,8 +154,8 @@ export interface SnapshotUnpacker {
 
 /** Reads the entries and files of a snapshot on this machine. */
 export interface SnapshotBrowser {
-  /** Lists one folder, which must exist. @param below its path from `at`, with one character for each byte */
-  children(at: DataPath, below: string, signal: AbortSignal): AsyncIterable<DataChild>;
+  /** Lists one folder, which must exist. @param below its path from `at` */
+  children(at: DataPath, below: RawName, signal: AbortSignal): AsyncIterable<DataChild>;
   /** Lists the folders from the top down to this one, as far as they exist. */
   foldersDownTo(at: DataPath, signal: AbortSignal): Promise<DataFolder[]>;
   /** Lists a path and everything below it: depth first, and by name. Empty if the path does not exist. */

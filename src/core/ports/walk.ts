@@ -1,3 +1,4 @@
+import type { RawName } from '../util/fileName';
 import type { DataContent } from '../model/incrementalData';
 import type { DataEntry } from './repositories';
 
@@ -60,7 +61,7 @@ export interface GzipPiece {
 
 /** An object with its value. */
 export interface WalkedObject {
-  /** Unique, with `/` after each folder. `pathName` makes a path of any name. */
+  /** Unique, with `/` after each folder. `bytesToShown` makes a path of any name. */
   path: string;
   /** The cluster type's word for it: `key`, `policy`. */
   kind: string;
@@ -141,8 +142,7 @@ export interface WalkedContent {
 }
 
 export interface TarFile {
-  /** With one character for each byte. */
-  rawPath: string;
+  rawPath: RawName;
   bytes: AsyncIterable<Buffer>;
 }
 

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { pathName } from '../../core/contents/pathName';
+import { textToShown } from '../../core/util/fileName';
 import type { CoverageRule, ServerTables, TablesByServer } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { pathInPlace } from '../files/dataFiles';
@@ -64,7 +64,7 @@ function tablesOf({
   };
 }
 
-const prefixOf = (path: string) => pathName(Buffer.from(path));
+const prefixOf = (path: string) => textToShown(path);
 
 export function serverFiles(database: StoredDatabase): NonNullable<ServerTables['files']> {
   return [

@@ -75,7 +75,8 @@ export function parseActivityLines(text: string): ActivityLine[] {
 /** Releases before 2.0 logged an undo as a restore and a refill as an import, which only the subject told apart. */
 function liftStartLine(line: z.infer<typeof startLine>): z.infer<typeof startLine> {
   const { kind, subject = '' } = line;
-  if (kind === 'adopt' && subject === 'copies') return { ...line, kind: 'refill', subject: undefined };
+  if (kind === 'adopt' && subject === 'copies')
+    return { ...line, kind: 'refill', subject: undefined };
   if (kind === 'restore' && /^undo from .+ to /.test(subject))
     return { ...line, kind: 'undo', subject: subject.slice('undo '.length) };
   return line;

@@ -1,5 +1,6 @@
 import { StringDecoder } from 'node:string_decoder';
 import * as z from 'zod';
+import { textToRaw } from '../../core/util/fileName';
 import type { DataEntry, DataPath } from '../../core/ports';
 import { parseJson } from '../../core/util/parseJson';
 import { resticErrors } from '../errors';
@@ -87,7 +88,7 @@ function parseMatch(text: string): DataEntry | undefined {
   if (data === undefined) return undefined;
   // This runs for each file, and spreading would take longer than parsing.
   const { path, size, uid, gid, mtime, ctime, links, linktarget } = data;
-  const link = linktarget && Buffer.from(linktarget).toString('latin1');
+  const link = textToRaw(linktarget);
   const type = TYPES[data.type];
   const mode = unixMode(data.mode);
   return { path, type, size, mode, uid, gid, mtime, ctime, links, link, inode: inodeOf(text) };

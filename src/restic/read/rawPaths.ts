@@ -1,3 +1,4 @@
+import { bytesToRaw, concatRaw, EMPTY_NAME, type RawName } from '../../core/util/fileName';
 import type { DataEntry, DataPath } from '../../core/ports';
 import { resticErrors } from '../errors';
 import type { Repository } from '../repository';
@@ -25,12 +26,12 @@ export async function* withRawPaths(
         yield entry;
         continue;
       }
-      const own: string[] = [];
+      const own: RawName[] = [];
       for (; unreadLines > 0; unreadLines--) {
-        const { value = '' } = await lines.next();
+        const { value = EMPTY_NAME } = await lines.next();
         if (unreadLines <= ownLines) own.push(value);
       }
-      const rawPath = own.join('\n');
+      const rawPath = own.reduce((all, line) => concatRaw(all, '\n', line));
       if (asciiOf(rawPath) !== asciiOf(entry.path)) {
         throw resticErrors.failed({
           message: `restic did not report the exact name of ${JSON.stringify(entry.path)}.`,
@@ -47,12 +48,11 @@ function asciiOf(text: string): string {
   return text.replace(/\P{ASCII}+/gu, '?');
 }
 
-/** With one character for each byte. */
-export async function* linesOf(output: AsyncIterable<Buffer>): AsyncGenerator<string, undefined> {
-  let rest = '';
+export async function* linesOf(output: AsyncIterable<Buffer>): AsyncGenerator<RawName, undefined> {
+  let rest = EMPTY_NAME;
   for await (const chunk of output) {
-    const lines = (rest + chunk.toString('latin1')).split('\n');
-    rest = lines.pop()?.slice(0, MAX_LINE_LENGTH) ?? '';
+    const lines = concatRaw(rest, bytesToRaw(chunk)).split('\n');
+    rest = lines.pop()?.slice(0, MAX_LINE_LENGTH) ?? EMPTY_NAME;
     yield* lines;
   }
 }

@@ -3,6 +3,7 @@
  * memory instead, and deleted again.
  */
 import { posix } from 'node:path';
+import { concatRaw, type RawName, rawToText } from '../../core/util/fileName';
 import { hasCode, messageOf } from '../../core/errors';
 import type { DataPath, HelperShell, RunContext } from '../../core/ports';
 import { patternLine } from '../patterns';
@@ -21,8 +22,8 @@ const BATCH_FILES = 500;
 const OWNER_ERROR = /\blchown .*: (operation not permitted|invalid argument)/;
 
 export interface WantedFile {
-  /** Below the folder, with one character for each byte. */
-  name: string;
+  /** Below the folder. */
+  name: RawName;
   size: number;
 }
 
@@ -98,12 +99,12 @@ async function readBatch(
   const { shell } = helper;
   const [first] = batch;
   if (first !== undefined && first.size > BATCH_BYTES) {
-    const file = posix.join(path, Buffer.from(first.name, 'latin1').toString());
+    const file = posix.join(path, rawToText(first.name));
     await readAllInHelper(helper, { snapshot, path: file, bytes: first.size, phase }, context);
     return true;
   }
   const patterns = new HelperList(shell, '/tmp/verified', context.signal);
-  for (const { name } of batch) await patterns.add(patternLine(`/${name}`));
+  for (const { name } of batch) await patterns.add(patternLine(concatRaw('/', name)));
   await patterns.send();
   let found = 0;
   const selection = [`--include-file=${patterns.file}`, `--target=${IN_MEMORY}`];

@@ -2,6 +2,14 @@ import { isUtf8 } from 'node:buffer';
 import { posix } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
 import * as z from 'zod';
+import {
+  bytesToRaw,
+  type RawName,
+  rawPosix,
+  rawToBytes,
+  type TextName,
+  textToRaw,
+} from '../../core/util/fileName';
 import type { DataChild, DataFolder, DataPath } from '../../core/ports';
 import { tryParse } from '../../core/util/catchErrors';
 import { parseJson } from '../../core/util/parseJson';
@@ -33,7 +41,7 @@ const PURPOSE = 'list a folder of';
 export async function* listChildren(
   repository: Repository,
   at: Place,
-  below: string,
+  below: RawName,
   signal: AbortSignal,
 ): AsyncGenerator<DataChild & { subtree: string | undefined }> {
   const args = ['cat', '--no-lock', ...(await treeArguments(repository, at, below, signal))];
@@ -49,13 +57,18 @@ export async function* listChildren(
 async function treeArguments(
   repository: Repository,
   at: Place,
-  below: string,
+  below: RawName,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const bytes = Buffer.from(below, 'latin1');
+  const bytes = rawToBytes(below);
   if (isUtf8(bytes)) return ['tree', `${at.snapshot}:${posix.join(at.path, bytes.toString())}`];
-  for await (const { name, subtree } of listChildren(repository, at, posix.dirname(below), signal))
-    if (name === posix.basename(below) && subtree !== undefined) return ['blob', subtree];
+  for await (const { name, subtree } of listChildren(
+    repository,
+    at,
+    rawPosix.dirname(below),
+    signal,
+  ))
+    if (name === rawPosix.basename(below) && subtree !== undefined) return ['blob', subtree];
   throw unreadableError(at);
 }
 
@@ -89,7 +102,7 @@ function parseNode(text: string) {
     type: TYPES[data.type],
     mode: unixMode(data.mode),
     inode: inodeOf(text),
-    link: link.toString('latin1'),
+    link: bytesToRaw(link),
     device: deviceNumbers(data.device),
     xattrs: new Map(attributes.map((one) => [one.name, Buffer.from(one.value ?? '', 'base64')])),
     subtree: data.subtree,
@@ -101,14 +114,15 @@ function deviceNumbers(device: number): string {
   return `${(device >>> 8) & 0xfff}:${(device & 0xff) | ((device >>> 12) & 0xfff00)}`;
 }
 
-const bytesOf = (text: string): string => Buffer.from(text).toString('latin1');
-
-/** Reverses Go's strconv.Quote. Returns one character for each byte. */
-function unquote(name: string): string {
-  return bytesOf(name).replace(/\\(x\w{2}|u\w{4}|U\w{8}|.)/g, (_, code: string) => {
-    if (code.length === 1) return '\x07\b\f\n\r\t\v'['abfnrtv'.indexOf(code)] ?? code;
-    const character = String.fromCodePoint(parseInt(code.slice(1), 16));
-    return code.startsWith('x') ? character : bytesOf(character);
+/** Reverses Go's strconv.Quote. */
+function unquote(name: TextName): RawName {
+  return textToRaw(name).replace(/\\(x\w{2}|u\w{4}|U\w{8}|.)/g, (_, code) => {
+    const control = '\x07\b\f\n\r\t\v'['abfnrtv'.indexOf(code)];
+    if (code.length === 1) return control === undefined ? code : textToRaw(control);
+    const value = parseInt(code.slice(1), 16);
+    return code.startsWith('x')
+      ? bytesToRaw(Buffer.of(value))
+      : textToRaw(String.fromCodePoint(value));
   });
 }
 

@@ -1,3 +1,4 @@
+import { textToRaw } from '../../core/util/fileName';
 import type { ComparedPlace, DataEntry, SaveRequest } from '../../core/ports';
 import type { WantedFile } from '../read/readFiles';
 
@@ -32,7 +33,7 @@ export class ReplacedFiles {
     const reported = this.#reported.get(id);
     if (reported === undefined || type !== 'file' || size === 0) return;
     const top = this.contents.find((content) => content.id === id)?.path ?? '';
-    const name = Buffer.from(path.slice(top.length + 1)).toString('latin1');
+    const name = textToRaw(path.slice(top.length + 1));
     const file = { name, inode, links, ctime: Math.floor(Date.parse(ctime) / 1000) };
     const state = `${ctime} ${name}`;
     if (reported.has(state) || this.compared.get(id)?.stays(file) === true) return;

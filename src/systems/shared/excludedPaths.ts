@@ -1,10 +1,10 @@
 // The paths that a backup leaves out of a volume or a claim.
 import { posix } from 'node:path';
+import { parentFolders, rawToText, type TextName, textToRaw } from '../../core/util/fileName';
 import { mainFileOf, relatedFiles } from '../../core/operations/replace/relatedFiles';
 import { pathInPlace } from '../../databases/files/dataFiles';
 import type { StoredDatabase } from '../../databases/record';
 import { excludePatterns } from '../../restic/patterns';
-import { foldersAbove } from '../../restic/read/inPlace/helperFiles';
 import { truncatedListText } from '../../text/figures';
 import { matchesPatterns, patternFor } from './pathPatterns';
 
@@ -27,13 +27,13 @@ export interface ExcludedPaths {
  */
 export function leftOutTest(patterns: readonly string[] = []) {
   const matches = matchesPatterns(patterns);
-  return (name: string, isFolder: boolean) =>
+  return (name: TextName, isFolder: boolean) =>
     matches(`/${isFolder ? name : mainFileOf(name)}`, isFolder);
 }
 
 /** Returns restic's patterns, which leave out no more than `leftOutTest`. @param root the path of the volume or claim */
 export function resticPatternsOf(root: string, patterns: readonly string[]): string[] {
-  const logs = patterns.length === 0 ? [] : relatedFiles('!*').slice(1);
+  const logs = patterns.length === 0 ? [] : relatedFiles(textToRaw('!*')).slice(1).map(rawToText);
   return excludePatterns(root, [...patterns, ...logs]);
 }
 
@@ -57,7 +57,7 @@ export function aroundDatabases(
   const all = new Set(found);
   if (all.has('')) return nothingLeftOut(id, 'all of it is the folder of a database');
   const isLeftOut = leftOutTest(patterns);
-  const outermost = [...all].filter((one) => !foldersAbove(one).some((above) => all.has(above)));
+  const outermost = [...all].filter((one) => !parentFolders(one).some((above) => all.has(above)));
   const isDumped = (folder: string) => dumped.some((one) => pathInPlace(one) === folder);
   const lost = outermost.filter((one) => isLeftOut(one, true) && !isDumped(one));
   const kept = outermost.filter((one) => !lost.includes(one));
@@ -65,9 +65,9 @@ export function aroundDatabases(
   const literal = (path: string) =>
     patternFor(posix.join('/', path)).replace(/[\r\n\uFFFD]+/g, '*');
   const exceptionsFor = (folder: string, names: readonly string[]) => [
-    ...foldersAbove(`${folder}/`).flatMap((one) =>
-      isLeftOut(one, true) ? `!${literal(one)}/` : [],
-    ),
+    ...parentFolders(`${folder}/`)
+      .reverse()
+      .flatMap((one) => (isLeftOut(one, true) ? `!${literal(one)}/` : [])),
     ...names.map((name) => `!${posix.join(literal(folder), name)}`),
   ];
   const exceptions = new Set([

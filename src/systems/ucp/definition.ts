@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { rawToText } from '../../core/util/fileName';
 import { markdownCode } from '../../text/escape';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import { defined } from '../../core/util/defined';
@@ -69,7 +70,7 @@ const ucpFormatInfo: FormatInfo = {
 function firstFolder(head: Buffer): string {
   let folder = '';
   const reader = new TarReader(
-    { entry: ({ path }) => (folder ||= volumeOf(path)) },
+    { entry: ({ rawPath }) => (folder ||= rawToText(volumeOf(rawPath))) },
     { what: 'The file', allowTrailingZeros: true },
   );
   try {

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { NOT_IN_VERDICT } from '../../core/verdict/otherGroups';
-import { pathName } from '../../core/contents/pathName';
+import { textToShown } from '../../core/util/fileName';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ContentsGroup, ContentsItem } from '../../core/model/model';
 import type { RunContext } from '../../core/ports';
@@ -53,7 +53,7 @@ async function readData(
 ): Promise<Pick<ContentsGroup, 'items' | 'warning'>> {
   if (environment === undefined || !isActive(environment)) return { items: [] };
   const item = (kind: string, name: string, description = ''): ContentsItem => ({
-    id: `${kind}/${pathName(Buffer.from(name))}`,
+    id: `${kind}/${textToShown(name)}`,
     kind,
     name,
     description,

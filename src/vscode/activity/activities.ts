@@ -22,7 +22,8 @@ export async function showActivityLog(
 ): Promise<void> {
   const activity = node?.activity ?? (await pickAnyActivity(services))?.activity;
   if (activity === undefined) return;
-  if (node?.isClicked && activity.kind === 'restore' && (await showRestore(services, activity))) return;
+  if (node?.isClicked && activity.kind === 'restore' && (await showRestore(services, activity)))
+    return;
   const uri = vscode.Uri.from({
     scheme: ACTIVITY_LOG_SCHEME,
     path: `/${activityTitle(activity)}.log`,

@@ -180,7 +180,8 @@ export class HistoryPanel {
   #followRestores(): void {
     const activities = this.services.store.activitiesOf(this.#reader.subject.entry);
     const hasEnded = activities.some(
-      (activity) => writesFromBackup(activity) && Date.parse(activity.finished ?? '') > this.#refreshed,
+      (activity) =>
+        writesFromBackup(activity) && Date.parse(activity.finished ?? '') > this.#refreshed,
     );
     if (hasEnded) this.#refreshWhenVisible();
   }

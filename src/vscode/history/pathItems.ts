@@ -1,4 +1,4 @@
-import { pathName } from '../../core/contents/pathName';
+import { textToShown } from '../../core/util/fileName';
 import { countText } from '../../text/figures';
 import type { PickItem } from '../ui/quickPickItems';
 
@@ -17,7 +17,7 @@ export function pathItems(
 ): PathItem[] {
   const words = text.toLowerCase().split(' ').filter(Boolean);
   // A name like `a%2Fb` is escaped in its path.
-  const spellings = words.map((word) => [word, pathName(Buffer.from(word)).toLowerCase()]);
+  const spellings = words.map((word) => [word, textToShown(word).toLowerCase()]);
   const matching = (paths: readonly string[]) =>
     paths.filter((path) => {
       const lower = path.toLowerCase();

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { EMPTY_NAME, latin1ToRaw, textToRaw } from '../../../src/core/util/fileName';
 import { HelperContainers } from '../../../src/systems/docker/helperContainers/helperContainers';
 import { openEngine } from '../../../src/systems/docker/engine/client';
 import { parseDockerConnection } from '../../../src/systems/docker/engine/connectionFields';
@@ -59,11 +60,11 @@ describe('Docker: changing a machine’s folders without running a container', f
       await deleteEntries(
         helpers,
         { folder: machine.path('data') },
-        ['1', 'a', 'b/4', '\xe9', 'link'],
+        ['1', 'a', 'b/4', '\xe9', 'link'].map(latin1ToRaw),
         context(),
       );
       assert.equal(await files(), 'data/a/disk/3\ndata/b/kept/5\noutside/6\n');
-      await deleteEntries(helpers, { folder: machine.path('data') }, [''], context());
+      await deleteEntries(helpers, { folder: machine.path('data') }, [EMPTY_NAME], context());
       assert.equal(await files(), 'data/a/disk/3\noutside/6\n');
       assert.equal(await machine.engine.docker('volume', 'ls', '-q'), '');
     } finally {
@@ -76,7 +77,7 @@ describe('Docker: changing a machine’s folders without running a container', f
     await machine.sh(`mkdir -p many/sub; cd many
       for name in kept sub/a sub/b ${files.join(' ')}; do echo x > $name; done`);
     const writes = mock.method(helpers, 'write');
-    const paths = ['sub/a', 'sub', ...files, 'sub/b'];
+    const paths = ['sub/a', 'sub', ...files, 'sub/b'].map(textToRaw);
     await deleteEntries(helpers, { folder: machine.path('many') }, paths, context()).finally(() =>
       writes.mock.restore(),
     );
@@ -92,7 +93,7 @@ describe('Docker: changing a machine’s folders without running a container', f
     const shell = (script: string) =>
       docker('run', '--network', 'none', '-v', 'data:/d', 'shell:1', 'sh', '-c', script);
     await shell('mkdir /d/a; echo x > /d/a/b; echo x > /d/.c');
-    await deleteEntries(helpers, { volume: 'data' }, [''], context());
+    await deleteEntries(helpers, { volume: 'data' }, [EMPTY_NAME], context());
     assert.equal(await shell('ls -A /d'), '');
   });
 });

@@ -48,22 +48,21 @@ for (const system of ['Windows', 'macOS', 'WSL'] as const) {
       before(startProject);
       after(removeProject);
 
-    it('gets it back after a loss, with its files, folders and database', async () => {
-      await at.exec(APP, 'sqlite3 /data/app.db "CREATE TABLE t AS SELECT 7"');
-      await configure('photos');
-      const backup = await at.backUp();
-      await assertNoAlarm();
-      assert.match((await at.cli.run(['manage', 'databases', 'shop'])).out, /SQLite.*app\.db/);
-      await at.machine.lose();
-      await at.restore(backup);
-      assert.equal(
-        await at.machine.sh('cat shop/.env shop/compose.yaml; ls photos'),
-        `A=1\n${SHOP}a.jpg\n`,
-      );
-      assert.equal(await at.exec(APP, 'sqlite3 /data/app.db "SELECT * FROM t"'), '7\n');
+      it('gets it back after a loss, with its files, folders and database', async () => {
+        await at.exec(APP, 'sqlite3 /data/app.db "CREATE TABLE t AS SELECT 7"');
+        await configure('photos');
+        const backup = await at.backUp();
+        await assertNoAlarm();
+        assert.match((await at.cli.run(['manage', 'databases', 'shop'])).out, /SQLite.*app\.db/);
+        await at.machine.lose();
+        await at.restore(backup);
+        assert.equal(
+          await at.machine.sh('cat shop/.env shop/compose.yaml; ls photos'),
+          `A=1\n${SHOP}a.jpg\n`,
+        );
+        assert.equal(await at.exec(APP, 'sqlite3 /data/app.db "SELECT * FROM t"'), '7\n');
+      });
     });
-
-});
 
     // Earlier versions skipped the paths of Windows.
     if (system === 'Windows') return;
@@ -71,7 +70,8 @@ for (const system of ['Windows', 'macOS', 'WSL'] as const) {
       let earlier: string;
       let later: string;
       const photos = () => `folder/node1${reported('photos')}`;
-      const startedAt = () => at.machine.engine.docker('inspect', '-f', '{{.State.StartedAt}}', APP);
+      const startedAt = () =>
+        at.machine.engine.docker('inspect', '-f', '{{.State.StartedAt}}', APP);
 
       async function assertRestoresPhoto(backup: string, path: string) {
         await at.machine.write({ 'photos/a.jpg': 'changed' });

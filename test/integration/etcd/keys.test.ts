@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { textToRaw } from '../../../src/core/util/fileName';
 import { etcd as definition } from '../../../src/systems/etcd/definition';
 import type { EtcdCluster } from '../../../src/systems/etcd/api/cluster';
 import { readRange, writeKey, ZERO_KEY } from '../../../src/systems/etcd/api/keys';
@@ -97,7 +98,7 @@ describe('An etcd with a password', () => {
       for (const wrong of [
         keys.slice(1),
         keys.slice(0, -1),
-        [...keys, { key: 'z', size: 1, digest: '' }],
+        [...keys, { key: textToRaw('z'), size: 1, digest: '' }],
       ])
         await assert.rejects(compareKeys(client, wrong, 0, context), {
           code: 'core.checkAfterRestore',

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { latin1ToRaw, textToRaw } from '../../../src/core/util/fileName';
 import { RESTIC_IMAGE } from '../../../src/core/incremental/settings';
 import type { DataReader, HelperShell, UnpackRequest } from '../../../src/core/ports';
 import { openDataReader } from '../../../src/restic/read/dataReader';
@@ -116,12 +117,14 @@ describe('Restoring in place with restic', () => {
   });
 
   it('restores only the included paths, and deletes those that the snapshot lacks', async () => {
-    const lacking = { ...whole, include: ['db-wal'] };
+    const lacking = { ...whole, include: [textToRaw('db-wal')] };
     assert.equal(await lookAt(shell, lacking, NEVER), 'empty');
     await inPlace(String.raw`rm -r a; ln -s /tmp/out a
       echo newer | tee db db-wal file1 $'a\n' $'odd\xff/\x81' '$HOME [*]\ '`);
     assert.equal(await lookAt(shell, lacking, NEVER), 'hasData');
-    const include = ['db', 'db-wal', 'a/b/c', 'a\n', 'odd\xff/\x81', '$HOME [*]\\ '];
+    const include = ['db', 'db-wal', 'a/b/c', 'a\n', 'odd\xff/\x81', '$HOME [*]\\ '].map(
+      latin1ToRaw,
+    );
     await reader.assertReadable(
       () => assert.fail(),
       { ...whole, include },
@@ -136,7 +139,10 @@ describe('Restoring in place with restic', () => {
 
   it('keeps excluded paths, and changes nothing if one is in the way', async () => {
     await inPlace('rm file2; mkdir new file2; echo newer | tee file1 new/kept new/gone file2/kept');
-    const more = { exclude: ['file1'], isLeftAlone: (name: string) => name.endsWith('/kept') };
+    const more = {
+      exclude: [textToRaw('file1')],
+      isLeftAlone: (name: string) => name.endsWith('/kept'),
+    };
     assert.match((await survey(more)).obstacle ?? '', /"file2" has another type/);
     await assert.rejects(unpack(more), /"file2" has another type/);
     await assert.rejects(unpack({ snapshot: '0'.repeat(64) }), { code: 'restic.failed' });

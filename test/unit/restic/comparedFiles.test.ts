@@ -1,17 +1,19 @@
 import assert from 'node:assert/strict';
+import { EMPTY_NAME, latin1ToRaw } from '../../../src/core/util/fileName';
 import { ComparedFiles } from '../../../src/restic/read/inPlace/comparedFiles';
 import type { LiveEntry } from '../../../src/restic/read/inPlace/liveEntries';
 import type { Pair } from '../../../src/restic/read/inPlace/pairs';
 
 const FLUSHED_AT = 100;
 
-function pair(name: string, change: Partial<LiveEntry> = {}): Pair {
+function pair(bytes: string, change: Partial<LiveEntry> = {}): Pair {
+  const name = latin1ToRaw(bytes);
   const access = { mode: 0o644, uid: 0, gid: 0, links: 1, device: '' };
   const file = { ...access, name, type: 'file' as const, size: 5, mtime: 9, ctime: 9, inode: name };
   return {
     name,
     live: { ...file, allocated: 4096, mount: undefined, ...change },
-    saved: { ...file, path: `/data/${name}`, link: '' },
+    saved: { ...file, path: `/data/${name}`, link: EMPTY_NAME },
   };
 }
 

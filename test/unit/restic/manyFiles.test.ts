@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { latin1ToRaw, textToRaw } from '../../../src/core/util/fileName';
 import { InodeMap } from '../../../src/restic/read/inPlace/inodeMap';
 import {
   packEntries,
@@ -9,8 +10,18 @@ import {
 describe('What a restore remembers about each file', () => {
   const at = { repository: 'node1', snapshot: 'a', path: '/data' };
   const entry = (name: string, size: number, path = `/data/${name}`): SavedEntry => ({
-    ...{ name, path, type: 'file', size, mode: 0o644, uid: 1, gid: 2, mtime: 3, ctime: 4 },
-    ...{ inode: `5:${size}`, links: 6, link: 'target', device: '7:8' },
+    ...{
+      name: latin1ToRaw(name),
+      path,
+      type: 'file',
+      size,
+      mode: 0o644,
+      uid: 1,
+      gid: 2,
+      mtime: 3,
+      ctime: 4,
+    },
+    ...{ inode: `5:${size}`, links: 6, link: textToRaw('target'), device: '7:8' },
   });
 
   it('is complete, and takes less than 12 bytes for a simple name', () => {

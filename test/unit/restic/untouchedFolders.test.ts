@@ -1,18 +1,20 @@
 import assert from 'node:assert/strict';
+import { EMPTY_NAME, latin1ToRaw } from '../../../src/core/util/fileName';
 import type { LiveEntry } from '../../../src/restic/read/inPlace/liveEntries';
 import type { Pair } from '../../../src/restic/read/inPlace/pairs';
 import { UntouchedFolders } from '../../../src/restic/read/inPlace/untouchedFolders';
 
 const NAMES = ['', 'a', 'a/b', 'a/b/file', 'a/c', 'a/c/file', 'ab', 'ab/file', 'file'];
 
-function pairOf(name: string, change: Partial<LiveEntry> = {}): Pair {
+function pairOf(bytes: string, change: Partial<LiveEntry> = {}): Pair {
+  const name = latin1ToRaw(bytes);
   const type = name.endsWith('file') ? ('file' as const) : ('directory' as const);
   const access = { mode: 0o755, uid: 0, gid: 0, links: 1, device: '' };
   const entry = { ...access, name, type, size: 5, mtime: 9, ctime: 9, inode: '1:7' };
   return {
     name,
     live: { ...entry, allocated: 4096, mount: undefined, ...change },
-    saved: { ...entry, path: `/data/${name}`, link: '' },
+    saved: { ...entry, path: `/data/${name}`, link: EMPTY_NAME },
   };
 }
 

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import type { DataEntry, WalkedContent } from '../../ports';
-import { pathName } from '../pathName';
+import { bytesToShown, rawToBytes, rawToText } from '../../util/fileName';
 import { fileMetadata, type FileRecord } from '../storedFile';
 import type { DataRecord } from './dataObject';
 
@@ -8,7 +8,7 @@ const EMPTY_CHECKSUM = hash('sha256', '', 'base64');
 
 /** Returns the path of an object, from the bytes of its path in the snapshot. */
 export function objectPathOf({ name, stored }: WalkedContent, inSnapshot: Buffer): string {
-  return name + pathName(inSnapshot.subarray(Buffer.byteLength(stored.path)));
+  return name + bytesToShown(inSnapshot.subarray(Buffer.byteLength(stored.path)));
 }
 
 /** Turns the entries of one content into the same objects as its tar would have. */
@@ -43,13 +43,13 @@ export class ContentWalk {
   #report(entry: DataEntry): void {
     const { content } = this;
     const { type, rawPath } = entry;
-    const name = rawPath === undefined ? Buffer.from(entry.path) : Buffer.from(rawPath, 'latin1');
+    const name = rawPath === undefined ? Buffer.from(entry.path) : rawToBytes(rawPath);
     const firstName = this.#earlierNameOf(entry);
     const { facts, ...metadata } = fileMetadata({
       ...entry,
       // As in the engine's tar.
       mtime: Math.floor(Date.parse(entry.mtime) / 1000) || 0,
-      linkname: Buffer.from(entry.link, 'latin1').toString(),
+      linkname: rawToText(entry.link),
     });
     const file = {
       path: objectPathOf(content, name) + (type === 'directory' ? '/' : ''),

@@ -1,3 +1,4 @@
+import { concatRaw, rawToBytes } from '../../util/fileName';
 import { throwIfCancelled } from '../../errors';
 import type {
   ContentsData,
@@ -197,7 +198,7 @@ export class RepositoryFiles implements ContentsData {
     }
     let missing = count;
     for await (const { rawPath, bytes } of this.walked.filesOfTar(output)) {
-      const name = Buffer.from(`/${rawPath}`, 'latin1');
+      const name = rawToBytes(concatRaw('/', rawPath));
       const content = snapshot.contentAt(name.toString());
       if (content === undefined) continue;
       const objectPath = objectPathOf(content, name);

@@ -1,3 +1,10 @@
+import {
+  concatRaw,
+  type RawName,
+  type ShownPath,
+  type TextName,
+  textToRaw,
+} from '../../util/fileName';
 import { truncatedListText } from '../../../text/figures';
 import type { RestoreChoices } from '../../model/model';
 import type { PlanLine } from '../../model/plan';
@@ -6,11 +13,13 @@ import { selectorOfId } from '../../model/restoreChoices';
 import { SERVER_DATA, SERVER_FILES } from '../../protection/databaseFiles';
 
 /** SQLite applies these files to the database of the same name when it opens it (sqlite.org/tempfiles.html). */
-const LOG_ENDINGS = ['-wal', '-shm', '-journal'];
+const LOG_ENDINGS = ['-wal', '-shm', '-journal'].map(textToRaw);
 /** NAME_MAX of Linux. */
 const MAX_NAME_BYTES = 255;
 
 /** Returns `app.db` for `app.db-wal`, and any other path unchanged. */
+export function mainFileOf(path: TextName): TextName;
+export function mainFileOf(path: RawName): RawName;
 export function mainFileOf(path: string): string {
   const ending = LOG_ENDINGS.find((one) => path.endsWith(one) && !`/${path}`.endsWith(`/${one}`));
   return ending === undefined ? path : path.slice(0, -ending.length);
@@ -19,13 +28,14 @@ export function mainFileOf(path: string): string {
 /**
  * The paths that are restored together, the main file first. A log that the backup lacks is deleted. Logs whose names
  * would be too long to exist are left out, because asking for one is an error.
- *
- * @param path with one character for each byte
  */
-export function relatedFiles(path: string): string[] {
+export function relatedFiles(path: RawName): RawName[] {
   const main = mainFileOf(path);
   const room = MAX_NAME_BYTES - main.slice(main.lastIndexOf('/') + 1).length;
-  return [main, ...LOG_ENDINGS.filter(({ length }) => length <= room).map((one) => main + one)];
+  return [
+    main,
+    ...LOG_ENDINGS.filter(({ length }) => length <= room).map((ending) => concatRaw(main, ending)),
+  ];
 }
 
 /**
@@ -36,9 +46,9 @@ export function relatedFiles(path: string): string[] {
  */
 export async function databaseFolderLines(
   place: string,
-  written: readonly string[],
+  written: readonly ShownPath[],
   { accept }: RestoreChoices,
-  exists: (path: string) => Promise<boolean>,
+  exists: (path: ShownPath) => Promise<boolean>,
 ): Promise<PlanLine[]> {
   for (const [marker, data] of SERVER_DATA) {
     const suspects = new Map<string, string[]>();

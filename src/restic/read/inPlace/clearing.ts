@@ -3,9 +3,10 @@
  * pipe that has a file's name, fills the holes of a file that exists, and loses the unchanged parts of a changed file
  * that has several names.
  */
+import { EMPTY_NAME, parentFolders, type RawName } from '../../../core/util/fileName';
 import type { UnpackRequest } from '../../../core/ports';
 import { isAtOrBelow } from '../../../core/util/posixPaths';
-import { BLOCK_BYTES, foldersAbove, inBlocks } from './helperFiles';
+import { BLOCK_BYTES, inBlocks } from './helperFiles';
 import { InodeMap } from './inodeMap';
 import type { LiveEntry } from './liveEntries';
 import type { Pair } from './pairs';
@@ -14,9 +15,9 @@ import type { SavedEntry } from './packedEntries';
 
 export type Step =
   /** `leaveOut`: restic must not write it. `unlock`: only root could change this folder. */
-  | { action: 'delete' | 'leaveOut' | 'unlock'; name: string }
+  | { action: 'delete' | 'leaveOut' | 'unlock'; name: RawName }
   /** `compare`: it looks unchanged, but has to be deleted if its bytes differ. `compareLink` is only for surveys. */
-  | { action: 'shorten' | 'compare' | 'compareLink'; name: string; saved: SavedEntry };
+  | { action: 'shorten' | 'compare' | 'compareLink'; name: RawName; saved: SavedEntry };
 
 /** A smaller file is hardly more than one chunk, so restic would write all of it anyway. */
 const MIN_PATCHED_BYTES = 1 << 20;
@@ -26,25 +27,25 @@ export class Clearing {
   growth = 0;
   inodeGrowth = 0;
   /** As `Survey.obstacle`. */
-  obstacle: string | undefined;
+  obstacle: RawName | undefined;
   /** Whether the listings show no difference. */
   looksSame = true;
   /** The entered folders that are deleted after their content, unless something in them stays. */
   private readonly doomed: { live: LiveEntry; isInTheWay: boolean }[] = [];
-  private readonly above: ReadonlySet<string>;
+  private readonly above: ReadonlySet<RawName>;
   private readonly isListedAlike = sameListingTest();
   /** These count the names of files that have several. */
   private readonly savedNames = new InodeMap();
   private readonly reusedNames = new InodeMap();
   private readonly deletedNames = new InodeMap();
-  private skipped: string | undefined;
+  private skipped: RawName | undefined;
 
   constructor(
     private readonly request: UnpackRequest,
     private readonly holesIn: (file: SavedEntry) => Promise<number>,
     private readonly onStep: (step: Step) => Promise<void> | void,
   ) {
-    this.above = new Set(request.include?.flatMap(foldersAbove));
+    this.above = new Set(request.include?.flatMap(parentFolders));
   }
 
   async run(pairs: AsyncIterable<Pair>, onPair?: (pair: Pair) => void): Promise<this> {
@@ -54,7 +55,7 @@ export class Clearing {
       await this.leaveFolders(pair.name);
       await (this.stays(pair) ? this.keep(pair) : this.clear(pair));
     }
-    await this.leaveFolders('');
+    await this.leaveFolders(EMPTY_NAME);
     return this;
   }
 
@@ -79,7 +80,7 @@ export class Clearing {
     if (live) this.doomed.length = 0;
   }
 
-  private async leaveFolders(next: string): Promise<void> {
+  private async leaveFolders(next: RawName): Promise<void> {
     for (let last; (last = this.doomed.at(-1)) && !isAtOrBelow(next, last.live.name);) {
       this.doomed.pop();
       this.looksSame = false;

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { type RawName, rawToText, type TextName } from '../../../core/util/fileName';
 import type { DataContent } from '../../../core/model/incrementalData';
 import { isSettled } from '../../../core/incremental/settled';
 import { mostGrowth } from './helperFiles';
@@ -23,15 +24,15 @@ export class ComparedFiles {
   /** False if the comparison can't be made, or would save nothing. */
   isUsable = true;
   /** The names of the snapshot's files whose data is known to be intact. */
-  readonly verified = new Set<string>();
+  readonly verified = new Set<RawName>();
   /** Of the files that look unchanged and can hide no write. V8 would reserve several times the size of a plain array. */
   private stamps = new Float64Array(1);
   private count = 0;
   private isSorted = true;
   /** The snapshot's files that may be written whatever the comparison finds, by name: whether each looks unchanged. */
-  private readonly unproved = new Map<string, boolean>();
+  private readonly unproved = new Map<RawName, boolean>();
   /** As `SavedEntry.path`. */
-  private readonly different = new Set<string>();
+  private readonly different = new Set<TextName>();
   /** Whether one of those has a name that is not UTF-8. */
   private hasOddDifference = false;
   /** Whether a file that looks unchanged may have other bytes. */
@@ -63,7 +64,7 @@ export class ComparedFiles {
   }
 
   /** Gets the files whose bytes differ. */
-  addDifferent(path: string): void {
+  addDifferent(path: TextName): void {
     this.hasOddDifference ||= path.includes('\uFFFD');
     if (this.different.size < MAX_DIFFERENT) this.different.add(path);
     else this.isUsable = false;
@@ -98,7 +99,7 @@ export class ComparedFiles {
   }
 
   private isEqual(file: Stamped): boolean {
-    const path = `${this.top}/${Buffer.from(file.name, 'latin1').toString()}`;
+    const path = `${this.top}/${rawToText(file.name)}`;
     // restic and Node.js replace bytes that are not UTF-8 in different ways.
     const isDifferent =
       this.different.has(path) || (path.includes('\uFFFD') && this.hasOddDifference);

@@ -1,6 +1,7 @@
-/** Looks at files with BusyBox in a helper. Names have one character for each byte. */
+/** Looks at files with BusyBox in a helper. */
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
+import { parentFolders, type RawName } from '../../../core/util/fileName';
 import { messageOf, throwIfCancelled } from '../../../core/errors';
 import type { DataContent } from '../../../core/model/incrementalData';
 import type { HelperShell, Space, Unknown, UnpackRequest } from '../../../core/ports';
@@ -55,6 +56,7 @@ export class HelperList {
     private readonly signal: AbortSignal,
   ) {}
 
+  /** @param text ASCII and raw names */
   async add(text: string): Promise<void> {
     this.isEmpty = false;
     this.unsent += text;
@@ -100,19 +102,17 @@ function wordOf(bytes: string): string {
 }
 
 /** Returns the test of `find .` for these paths. @param suffix a pattern */
-export function pathTest(names: readonly string[], suffix = ''): string {
+export function pathTest(names: readonly RawName[], suffix = ''): string {
   const tests = names.map((name) => `-path ${wordOf(`./${literalPattern(name)}${suffix}`)}`);
   return `\\( ${tests.join(' -o ') || "-path ''"} \\)`;
 }
 
-export function foldersAbove(name: string): string[] {
-  return [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index));
-}
-
 /** Returns the start of an expression of `find .` that visits only the included paths and what is on the way to them. */
-export function findIncluded(include: readonly string[] | undefined): string {
+export function findIncluded(include: readonly RawName[] | undefined): string {
   if (include === undefined) return '';
-  const exact = pathTest([...new Set([...include, ...include.flatMap(foldersAbove)])]);
+  const exact = pathTest([
+    ...new Set([...include, ...include.flatMap((name) => parentFolders(name).reverse())]),
+  ]);
   return `! -path . ! ${exact} ! ${pathTest(include, '/*')} -prune -o`;
 }
 

@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream';
+import { bytesToRaw, EMPTY_NAME, type RawName, textToRaw } from '../../../core/util/fileName';
 import type { HelperShell, PlacedEntry } from '../../../core/ports';
 import { linesOf } from '../rawPaths';
 import {
@@ -40,7 +41,7 @@ const ESCAPE = [
   's/\\n/\va/g',
 ].join('\n');
 
-function unescaped(text: string): string {
+function unescaped(text: RawName): RawName {
   return text
     .replaceAll('\x01', '/')
     .replaceAll('\x02a', '\x01')
@@ -68,8 +69,8 @@ export async function* listLive(
   const input = new PassThrough();
   const command = ['sh', '-c', scriptFor(selection), 'sh', selection.path, ESCAPE];
   const running = await shell({ command, input, signal });
-  const top = Buffer.from(`${selection.path}/`).toString('latin1');
-  const mounts: string[] = [];
+  const top = textToRaw(`${selection.path}/`);
+  const mounts: RawName[] = [];
   let end: string | undefined;
   for await (const line of linesOf(running.output)) {
     if (line.startsWith('.')) yield parseEntry(line, mounts);
@@ -77,8 +78,8 @@ export async function* listLive(
       end = line;
       input.end('\n');
     } else {
-      const path = line.replace(/\\(\d{3})/g, (_, code: string) =>
-        String.fromCharCode(parseInt(code, 8)),
+      const path = line.replace(/\\(\d{3})/g, (_, code) =>
+        bytesToRaw(Buffer.of(parseInt(code, 8))),
       );
       if (path.startsWith(top)) mounts.push(path.slice(top.length));
     }
@@ -89,8 +90,8 @@ export async function* listLive(
     throw helperError('list the files', errors || 'the list is incomplete');
 }
 
-function parseEntry(line: string, mounts: readonly string[]): LiveEntry {
-  const [path = '', fields = ''] = line.split('\x01\x01');
+function parseEntry(line: RawName, mounts: readonly RawName[]): LiveEntry {
+  const [path = EMPTY_NAME, fields = ''] = line.split('\x01\x01');
   const [hex = '', size, blocks, links, inode = '', device = '', uid, gid, mtime, ctime] =
     fields.split(' ');
   const mode = parseInt(hex, 16);

@@ -1,11 +1,12 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import type { RawName } from '../../../core/util/fileName';
 import type { DataPath, PlacedEntry } from '../../../core/ports';
 
 export interface SavedEntry extends PlacedEntry {
   /** As `DataEntry.path`. */
   path: string;
   /** As `DataEntry.link`. */
-  link: string;
+  link: RawName;
 }
 
 /** The keys and the usual path would take most of the space and time. What rarely differs stands together. */

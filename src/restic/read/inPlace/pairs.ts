@@ -1,3 +1,4 @@
+import { type RawName, rawToText } from '../../../core/util/fileName';
 import type { PlacedEntry } from '../../../core/ports';
 import { helperError } from './helperFiles';
 import type { LiveEntry } from './liveEntries';
@@ -5,7 +6,7 @@ import type { SavedEntry } from './packedEntries';
 
 /** What a place and a snapshot have at one path. */
 export interface Pair {
-  name: string;
+  name: RawName;
   live: LiveEntry | undefined;
   saved: SavedEntry | undefined;
 }
@@ -16,8 +17,8 @@ const END = '\u0100';
 async function nextOf<T extends PlacedEntry>(entries: AsyncIterator<T, undefined>, last?: string) {
   const { value } = await entries.next();
   const key = value?.name.replaceAll('/', '\0') ?? END;
-  if (last !== undefined && key < last)
-    throw helperError('list the files', `${JSON.stringify(value?.name)} is out of order`);
+  if (value !== undefined && last !== undefined && key < last)
+    throw helperError('list the files', `${JSON.stringify(rawToText(value.name))} is out of order`);
   return { key, value };
 }
 

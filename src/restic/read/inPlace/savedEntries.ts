@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { posix } from 'node:path';
+import { type RawName, rawPosix, rawToBytes, textToRaw } from '../../../core/util/fileName';
 import type { DataPath } from '../../../core/ports';
 import { resticErrors } from '../../errors';
 import type { Repository } from '../../repository';
@@ -88,10 +88,10 @@ export class SavedEntries {
   }
 
   /** A listing has replaced the bytes of a link's target that are not UTF-8. */
-  async exactLink(at: DataPath, { name, link }: SavedEntry, signal: AbortSignal): Promise<string> {
-    if (!Buffer.from(link, 'latin1').includes('\uFFFD')) return link;
-    for await (const child of listChildren(this.repository, at, posix.dirname(name), signal))
-      if (child.name === posix.basename(name)) return child.link;
+  async exactLink(at: DataPath, { name, link }: SavedEntry, signal: AbortSignal): Promise<RawName> {
+    if (!rawToBytes(link).includes('\uFFFD')) return link;
+    for await (const child of listChildren(this.repository, at, rawPosix.dirname(name), signal))
+      if (child.name === rawPosix.basename(name)) return child.link;
     return link;
   }
 
@@ -99,7 +99,7 @@ export class SavedEntries {
     const { repository } = this;
     const start = Buffer.byteLength(at.path) + 1;
     const batch: SavedEntry[] = [];
-    const devices = new Map<string, string>();
+    const devices = new Map<RawName, string>();
     let isFolder = false;
     for await (const one of withRawPaths(
       listEntries(repository, at, signal),
@@ -108,10 +108,10 @@ export class SavedEntries {
       signal,
     )) {
       const { path, type, size, mode, uid, gid, inode, links, link } = one;
-      const name = (one.rawPath ?? Buffer.from(path).toString('latin1')).slice(start);
+      const name = (one.rawPath ?? textToRaw(path)).slice(start);
       isFolder ||= type === 'directory';
       if (type === 'character' && !devices.has(name))
-        await this.addDevices(devices, at, posix.dirname(name), signal);
+        await this.addDevices(devices, at, rawPosix.dirname(name), signal);
       batch.push({
         device: devices.get(name) ?? '',
         name,
@@ -135,13 +135,13 @@ export class SavedEntries {
 
   /** Only the listing of a single folder has the numbers of devices. */
   private async addDevices(
-    devices: Map<string, string>,
+    devices: Map<RawName, string>,
     at: DataPath,
-    folder: string,
+    folder: RawName,
     signal: AbortSignal,
   ) {
     for await (const { name, type, device } of listChildren(this.repository, at, folder, signal))
-      if (type === 'character') devices.set(posix.join(folder, name), device);
+      if (type === 'character') devices.set(rawPosix.join(folder, name), device);
   }
 
   /** `find` reports a file once for each use of a chunk. */

@@ -1,4 +1,11 @@
 import { posix } from 'node:path';
+import {
+  EMPTY_NAME,
+  type RawName,
+  rawPosix,
+  rawToText,
+  textToRaw,
+} from '../../../core/util/fileName';
 import { hasCode, messageOf } from '../../../core/errors';
 import type {
   ComparedPlace,
@@ -130,7 +137,7 @@ export class Unpacking {
   }
 
   private async selection(): Promise<HelperList> {
-    const { include = [''], exclude = [] } = this.request;
+    const { include = [EMPTY_NAME], exclude = [] } = this.request;
     const patterns = this.list('patterns');
     for (const name of include) await patterns.add(this.patternOf(name));
     for (const name of exclude) await patterns.add(`!${this.patternOf(name)}`);
@@ -164,7 +171,7 @@ export class Unpacking {
     const script = 'find "$1" -mindepth 1 -maxdepth 1 2>&1 | head -c 1000 >&2; echo . >&2';
     const listing = { purpose: 'list the files', script, args: [path] };
     const said = await runScript(this.shell, listing, this.context.signal);
-    return said === '.' || exclude.some((name) => said === `${path}/${name}\n.`);
+    return said === '.' || exclude.some((name) => said === `${path}/${rawToText(name)}\n.`);
   }
 
   private walk(
@@ -234,7 +241,7 @@ export class Unpacking {
     const few = this.list('compare');
     if (files.size <= MAX_PATTERNS)
       for (const name of files.all()) await few.add(this.patternOf(name));
-    const names: string[] = [];
+    const names: RawName[] = [];
     await this.restore(few.isEmpty ? all : few, DRY_RUN, {
       onChanged: (item) => names.push(...files.at(posix.join(this.target, item))),
     });
@@ -280,9 +287,9 @@ export class Unpacking {
     );
   }
 
-  private patternOf(name: string): string {
-    const top = Buffer.from(posix.relative(this.target, this.request.path)).toString('latin1');
-    return patternLine(posix.join('/', top, name));
+  private patternOf(name: RawName): string {
+    const top = textToRaw(posix.relative(this.target, this.request.path));
+    return patternLine(rawPosix.join('/', top, name));
   }
 
   private list(name: string): HelperList {
@@ -290,7 +297,7 @@ export class Unpacking {
   }
 }
 
-function obstacleText(name: string): string {
-  const path = JSON.stringify(Buffer.from(name, 'latin1').toString());
+function obstacleText(name: RawName): string {
+  const path = JSON.stringify(rawToText(name));
   return `${path} has another type in the backup, but contains excluded or mounted files. Move it away, and restore again.`;
 }

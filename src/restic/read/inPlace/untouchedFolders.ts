@@ -1,10 +1,11 @@
+import { EMPTY_NAME, type RawName } from '../../../core/util/fileName';
 import { isAtOrBelow } from '../../../core/util/posixPaths';
 import { isSettled } from '../../../core/incremental/settled';
 import type { Pair } from './pairs';
 import { hasSameAccess } from './sameListing';
 
 interface Folder {
-  name: string;
+  name: RawName;
   /** The position of its pair in the listing. */
   start: number;
 }
@@ -35,12 +36,12 @@ export class UntouchedFolders {
   }
 
   /** Call it after the last pair. */
-  names(): string[] {
-    this.leaveFolders('');
+  names(): RawName[] {
+    this.leaveFolders(EMPTY_NAME);
     return this.found.map(({ name }) => name);
   }
 
-  private leaveFolders(next: string): void {
+  private leaveFolders(next: RawName): void {
     for (let last; (last = this.open.at(-1)) && !isAtOrBelow(next, last.name);) {
       this.open.pop();
       const { name, start } = last;

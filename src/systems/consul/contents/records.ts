@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { pathBytes, pathName, pathPart } from '../../../core/contents/pathName';
+import { bytesToShown, shownToBytes, textToShownPart } from '../../../core/util/fileName';
 import {
   decodeMsgpack,
   fieldsOf,
@@ -12,12 +12,12 @@ export const KV_FOLDER = 'kv/';
 
 /** @param scope the fields of the key's record */
 export function keyPath(key: Buffer, scope: RecordFields): string {
-  return scopePrefixOf(scope) + KV_FOLDER + pathName(key);
+  return scopePrefixOf(scope) + KV_FOLDER + bytesToShown(key);
 }
 
 /** Reverses `keyPath`. */
 export function keyOfPath(path: string): Buffer {
-  return pathBytes(path.replace(/^((partition|namespace|peer)\/[^/]*\/)*kv\//, ''));
+  return shownToBytes(path.replace(/^((partition|namespace|peer)\/[^/]*\/)*kv\//, ''));
 }
 
 /** A record as it appears in the contents tree. */
@@ -74,7 +74,7 @@ export function decodeRecord(bytes: Buffer): ConsulRecord {
   const type = bytes[0] ?? 0;
   const fields = type === 22 ? decodeConfigEntry(bytes) : fieldsOf(decodeMsgpack(bytes, 1).value);
   const [folder, names, value = fields] = (LAYOUTS[type] as RecordLayout)(fields);
-  const path = [folder, ...names.map((name) => pathPart(recordValueText(name)))].join('/');
+  const path = [folder, ...names.map((name) => textToShownPart(recordValueText(name)))].join('/');
   return { path: scopePrefixOf(fields) + path, kind: folder.split('/').at(-1) ?? '', value };
 }
 
@@ -144,7 +144,7 @@ function scopePrefixOf(record: RecordFields): string {
   return scopes
     .map(([folder, field]) => [folder, recordValueText(record[field] ?? null)] as const)
     .filter(([, name]) => name !== '' && name !== 'default')
-    .map(([folder, name]) => `${folder}/${pathPart(name)}/`)
+    .map(([folder, name]) => `${folder}/${textToShownPart(name)}/`)
     .join('');
 }
 

@@ -1,4 +1,4 @@
-import { pathPart } from '../../../core/contents/pathName';
+import { textToShownPart } from '../../../core/util/fileName';
 import type { Json, LiveRecord, RecordApi } from './recordApi';
 
 export type AclKind = 'policy' | 'role' | 'token';
@@ -7,7 +7,7 @@ export const ACL_READ = 'acl = "read"';
 const PLURALS = { policy: 'policies', role: 'roles', token: 'tokens' } as const;
 
 export function aclPathOf(kind: AclKind, { Name, AccessorID }: Json): string {
-  return `acl/${kind}/${pathPart(String(kind === 'token' ? AccessorID : Name))}`;
+  return `acl/${kind}/${textToShownPart(String(kind === 'token' ? AccessorID : Name))}`;
 }
 
 /** Local tokens belong to the datacenter that has made them. All other records belong to the primary. */

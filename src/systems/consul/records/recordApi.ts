@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { pathBytes } from '../../../core/contents/pathName';
+import { shownToText } from '../../../core/util/fileName';
 import { hasCode } from '../../../core/errors';
 import { parseJson } from '../../../core/util/parseJson';
 import type { ConsulClient } from '../api/client';
@@ -53,7 +53,7 @@ export interface RecordStore {
 
 /** Returns the unescaped parts of a path. */
 export function namesOf(path: string): string[] {
-  return path.split('/').map((part) => pathBytes(part).toString());
+  return path.split('/').map((part) => shownToText(part));
 }
 
 interface RecordRequest {

@@ -1,4 +1,4 @@
-import { pathName } from '../../../core/contents/pathName';
+import { textToShown } from '../../../core/util/fileName';
 import { textValue } from '../../../core/contents/storedValue';
 import type {
   BackupTexts,
@@ -35,7 +35,7 @@ function marathonWalker(parser: MarathonChecker, visitor: ObjectVisitor): Object
           groups: undefined,
           pods: undefined,
         });
-        visitor.object({ path: pathName(Buffer.from(id)), kind, ...textValue(text) });
+        visitor.object({ path: textToShown(id), kind, ...textValue(text) });
       }
       return {};
     },

@@ -1,3 +1,4 @@
+import type { RawName } from '../../../core/util/fileName';
 import { type ClusterBackupError, throwIfCancelled } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { retry, type RetryPolicy } from '../../../core/util/retry';
@@ -249,7 +250,7 @@ export class ContentCopier {
     let bytes = 0;
     try {
       const paths = pathsIn(id, this.options.files);
-      const readEntry = (name: string) => helpers.readEntry(container, name, signal);
+      const readEntry = (name: RawName) => helpers.readEntry(container, name, signal);
       const body = paths ? tarOfPaths(paths, readEntry) : await helpers.read(container, signal);
       const compared = this.#comparisonOf(engine, mount, id)?.observe(body);
       for await (const chunk of compared ?? (body as AsyncIterable<Buffer>)) {
@@ -293,7 +294,7 @@ export class ContentCopier {
     const helpers = this.helpersOn(engine);
     if (filter.hasOrphans) {
       await helpers.use(mount, signal, async (container) => {
-        const read = (name: string) => helpers.readEntry(container, name, signal);
+        const read = (name: RawName) => helpers.readEntry(container, name, signal);
         for await (const bytes of filter.orphans(read)) await store(reading, bytes);
       });
     }

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { textToRaw } from '../../../core/util/fileName';
 import { mapConcurrently } from '../../../core/util/concurrent';
 import { plainPath } from '../../../databases/files/noticedDatabases';
 import {
@@ -26,7 +27,7 @@ export function lookThroughEngine(
   signal: AbortSignal,
 ): LookAtFiles {
   const lookAt = async (path: string) => {
-    const tar = await helpers.readEntry(container, Buffer.from(path).toString('latin1'), signal);
+    const tar = await helpers.readEntry(container, textToRaw(path), signal);
     const name = posix.basename(path);
     return tar && (await readHeads(tar, [name])).get(name);
   };

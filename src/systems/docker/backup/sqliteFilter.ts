@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { type RawName, rawToText } from '../../../core/util/fileName';
 import { mainFileOf, relatedFiles } from '../../../core/operations/replace/relatedFiles';
 import {
   type NoticedDatabase,
@@ -6,7 +7,7 @@ import {
   SQLITE_HEADER,
 } from '../../../databases/files/noticedDatabases';
 import { EntryPicker } from '../../../archives/tar/entryPicker';
-import { decodeRawName, type TarEntry } from '../../../archives/tar/tarHeaders';
+import type { TarEntry } from '../../../archives/tar/tarHeaders';
 import { TarReader } from '../../../archives/tar/tarReader';
 import type { ContentWriter } from '../archive/archiveWriter';
 import type { Definition } from '../archive/layout';
@@ -24,14 +25,14 @@ const MAX_PASSED_LOGS = 10_000;
 export class SqliteFilter {
   /** The files that were taken out. */
   readonly #files: NoticedDatabase[] = [];
-  /** The raw names to read in the pause. Logs may appear or vanish until then. */
-  readonly #names = new Set<string>();
+  /** The names to read in the pause. Logs may appear or vanish until then. */
+  readonly #names = new Set<RawName>();
   readonly #scout: TarReader;
   readonly #picker: EntryPicker | undefined;
   /** The picker stays this far behind, so that a file's header is known when its entry is decided on. */
   #ahead: Buffer = Buffer.alloc(0);
   /** The main files of the logs that are in the tar already. */
-  readonly #passedLogs = new Set<string>();
+  readonly #passedLogs = new Set<RawName>();
 
   /** @param isPaused all of the place is read in a pause, so its tar stays as it is */
   constructor(
@@ -78,7 +79,7 @@ export class SqliteFilter {
   async addTaken(
     content: ContentWriter,
     spool: ContentSpool | undefined,
-    read: (rawPath: string) => Promise<Readable | undefined>,
+    read: (rawPath: RawName) => Promise<Readable | undefined>,
   ): Promise<void> {
     const { place, pause } = this;
     try {
@@ -118,13 +119,13 @@ export class SqliteFilter {
     return false;
   }
 
-  #take(rawPath: string): void {
+  #take(rawPath: RawName): void {
     for (const name of [rawPath, ...relatedFiles(rawPath)]) this.#names.add(name);
   }
 }
 
-function isExcluded(place: Definition, rawPath: string): boolean {
+function isExcluded(place: Definition, rawPath: RawName): boolean {
   if (!isPlannedFolder(place)) return false;
   const { folder } = place.source;
-  return isLeftOutOf(folder)(entryPathOf(folder, decodeRawName(rawPath)), false);
+  return isLeftOutOf(folder)(entryPathOf(folder, rawToText(rawPath)), false);
 }

@@ -1,33 +1,42 @@
 import type { Readable } from 'node:stream';
+import {
+  concatRaw,
+  EMPTY_NAME,
+  parentFolders,
+  parentName,
+  type RawName,
+  rawToText,
+} from '../../../core/util/fileName';
 import { EntryPicker } from '../../../archives/tar/entryPicker';
 import { normalizeEntryPath } from '../../../archives/tar/entryStates';
 import { compareWalkOrder } from '../../../archives/tar/joinedTar';
 import { TAR_BLOCK_BYTES, type TarEntry } from '../../../archives/tar/tarHeaders';
-import { pathsDownTo } from '../../../core/operations/replace/marks';
 import { relatedFiles } from '../../../core/operations/replace/relatedFiles';
 import { costOf, folderBudgets } from '../data/folderBudgets';
 
 /** Returns undefined if the path does not exist. */
-type ReadEntry = (path: string) => Promise<Readable | undefined>;
+type ReadEntry = (path: RawName) => Promise<Readable | undefined>;
 
 /**
  * Builds the tar that the engine would send of a volume with only these paths. A file comes with its SQLite logs, and
  * with everything below it if it has become a folder. A folder comes without its content.
  */
 export async function* tarOfPaths(
-  paths: readonly string[],
+  paths: readonly RawName[],
   read: ReadEntry,
 ): AsyncGenerator<Buffer> {
-  const isFolder = (path: string) => path === '' || path.endsWith('/');
+  const isFolder = (path: RawName) => path === '' || path.endsWith('/');
   const files = new Set(paths.filter((path) => !isFolder(path)).flatMap(relatedFiles));
   const named = [...paths.map((path) => path.replace(/\/$/, '')), ...files];
-  const all = [...new Set(['', ...named.flatMap(pathsDownTo)])].sort(compareWalkOrder);
+  const all = [...new Set([EMPTY_NAME, ...named, ...named.flatMap(parentFolders)])].sort(
+    compareWalkOrder,
+  );
   /** The folders whose content is still to be read. Nothing is read through a link. */
-  const open = new Set<string>();
+  const open = new Set<RawName>();
   const unread = new Set(all);
   const budgets = folderBudgets(new Set(named));
   for (const path of unread) {
-    const parent = pathsDownTo(path).at(-2) ?? '';
+    const parent = parentName(path);
     const body = path === '' || open.has(parent) ? await read(path) : undefined;
     if (body !== undefined)
       yield* entriesAt(path, body, { files, open, unread }, budgets.get(path));
@@ -37,9 +46,9 @@ export async function* tarOfPaths(
 
 interface Walk {
   /** The paths that come with everything below them. */
-  files: ReadonlySet<string>;
-  open: Set<string>;
-  unread: Set<string>;
+  files: ReadonlySet<RawName>;
+  open: Set<RawName>;
+  unread: Set<RawName>;
 }
 
 /**
@@ -48,16 +57,17 @@ interface Walk {
  * @param budget with it, a folder's tar also supplies the unread paths below it, until its other entries cost more
  */
 async function* entriesAt(
-  path: string,
+  path: RawName,
   body: Readable,
   { files, open, unread }: Walk,
   budget = -1,
 ) {
   // The engine begins each name with the last part of the path.
-  const renamed = (name: string) => `./${path}${name.replace(/^[^/]*/, '')}`.replace('//', '/');
+  const renamed = (name: RawName) =>
+    concatRaw('./', path, name.replace(/^[^/]*/, '')).replace('//', '/');
   const state = { left: budget, isSkipping: false };
   const isGivenUp = () => open.has(path) && state.left < 0;
-  const takesFromFolder = (name: string, entry: TarEntry) => {
+  const takesFromFolder = (name: RawName, entry: TarEntry) => {
     const isFolder = entry.type === 'directory';
     if (!unread.has(name)) state.left -= costOf(entry);
     // These are requested alone: a link may point to a skipped file, and a folder's content can't be given up halfway.
@@ -74,7 +84,7 @@ async function* entriesAt(
     } else if (type === 'directory' && !files.has(path)) open.add(path);
     return { path: renamed(rawPath), ...(type === 'hardlink' && { link: renamed(rawLink) }) };
   };
-  const picker = new EntryPicker(pick, `The tar of /${path}`);
+  const picker = new EntryPicker(pick, `The tar of /${rawToText(path)}`);
   for await (const chunk of body as AsyncIterable<Buffer>) {
     yield picker.push(chunk);
     if (isGivenUp()) return;

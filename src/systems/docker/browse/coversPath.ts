@@ -1,4 +1,4 @@
-import { pathBytes } from '../../../core/contents/pathName';
+import { shownToText } from '../../../core/util/fileName';
 import type { BackupScope, ItemSelector } from '../../../core/model/model';
 import type { PartialBackup } from '../../../core/ports';
 import { PER_NODE_KINDS } from '../archive/layout';
@@ -7,7 +7,7 @@ import { coversFolderPath, FOLDERS_PREFIX } from '../objects/folders/coverage';
 /** See `covers`. The paths are those of `SwarmWalker`. */
 export function coversPath(backup: PartialBackup, path: string): boolean {
   const { parts, only, incomplete } = backup;
-  const id = pathBytes(path).toString();
+  const id = shownToText(path);
   const isLost = (lost: string) =>
     isInFolder(id, lost) || (isFolder(id) && lost.startsWith(id)) || isOnLostNode(id, lost);
   const isInScope = id.startsWith(FOLDERS_PREFIX)
@@ -18,7 +18,7 @@ export function coversPath(backup: PartialBackup, path: string): boolean {
 
 /** A file takes reading its whole volume. A dump exists only in backups. */
 export function liveScopeOf(path: string): { scope: BackupScope; isSlow: boolean } | undefined {
-  const id = pathBytes(path).toString();
+  const id = shownToText(path);
   if (hasPartsFor(['definitions'], id)) return { scope: { parts: ['definitions'] }, isSlow: false };
   const [kind, ...names] = id.split('/');
   if (kind !== 'volume' && kind !== 'folder') return undefined;

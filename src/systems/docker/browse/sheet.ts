@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { pathName } from '../../../core/contents/pathName';
+import { textToShown } from '../../../core/util/fileName';
 import { defined } from '../../../core/util/defined';
 import { missingObjectsText } from '../../../core/model/model';
 import type { Description, ReadBackup } from '../../../core/ports';
@@ -404,7 +404,7 @@ function definitionActions(on: string, name: string): Action[] {
 function folderRow(content: ArchiveContent, definitions: readonly ListedDefinition[]): Row {
   const { id = '', name } = content;
   const isFile = definitions.some((one) => one.id === id && one.detail === 'file');
-  const browse = browseAction(name, pathName(Buffer.from(isFile ? posix.dirname(id) : id)));
+  const browse = browseAction(name, textToShown(isFile ? posix.dirname(id) : id));
   return { cells: volumeRow(content).cells, actions: [browse] };
 }
 
@@ -431,6 +431,6 @@ function volumeRow(content: ArchiveContent): Row {
   const text = id === undefined && name === 'raft' ? 'Raft state' : name;
   const cells: Cell[] = [{ text, lines, tone: whole ? undefined : 'bad' }, files, fileBytes];
   if (id === undefined) return { cells };
-  const browse = browseAction(name, pathName(Buffer.from(id)));
+  const browse = browseAction(name, textToShown(id));
   return { cells, actions: [browse, ...definitionActions(id, name)] };
 }

@@ -1,4 +1,4 @@
-import { pathName } from '../../../core/contents/pathName';
+import { textToShown } from '../../../core/util/fileName';
 import type { DataContent, IncrementalData } from '../../../core/model/incrementalData';
 import type { WalkedContent, WalkedData } from '../../../core/ports';
 import { filesOfTar } from '../../../archives/tar/filesOfTar';
@@ -18,7 +18,7 @@ export function walkedDataOf(
   const dumps = new Set(manifest.dumps?.map(({ id }) => id));
   const byId = new Map(definitions.map((one) => [one.id, one]));
   const walked = (stored: DataContent): WalkedContent => {
-    const name = pathName(Buffer.from(stored.id));
+    const name = textToShown(stored.id);
     const definition = byId.get(stored.id);
     if (dumps.has(stored.id)) return { stored, name, form: 'stream' };
     const excluded = manifest.volumes.find(({ id }) => id === stored.id)?.excluded;

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { pathName } from '../../../core/contents/pathName';
+import { rawToText, textToShown } from '../../../core/util/fileName';
 import { textValue } from '../../../core/contents/storedValue';
 import { maskBytes } from '../../../core/masking/mask';
 import type {
@@ -14,7 +14,6 @@ import type {
 import { MASK } from '../../../core/util/redact';
 import { serverRules } from '../../../databases/backup/serverTables';
 import { TarFileReporter } from '../../../archives/tar/fileWalker';
-import { decodeRawName } from '../../../archives/tar/tarHeaders';
 import { patternFor } from '../../shared/pathPatterns';
 import { pathsIn } from '../archive/savedPaths';
 import { SwarmChecker } from '../archive/checker';
@@ -131,13 +130,13 @@ class SwarmWalker {
     // The Raft state is encrypted, and has nothing to browse.
     if (id === undefined) return undefined;
     const isFile = this.#definitions.some((one) => one.id === id && isSingleFile(one));
-    return pathName(Buffer.from(isFile ? posix.dirname(id) : id));
+    return textToShown(isFile ? posix.dirname(id) : id);
   }
 }
 
 /** @param secret the value of a secret, if the backup has it */
 function definitionObject(definition: Definition, names: NameMap, secret?: Buffer): WalkedObject {
-  const named = { path: pathName(Buffer.from(definition.id)), kind: definition.kind };
+  const named = { path: textToShown(definition.id), kind: definition.kind };
   const form = portable(definition, names);
   const data = configData(definition);
   if (data !== undefined) {
@@ -153,7 +152,7 @@ function definitionObject(definition: Definition, names: NameMap, secret?: Buffe
 }
 
 function definitionRecord(definition: Definition, secret: Buffer | undefined): RawRecord {
-  const { path, value } = jsonRecord(pathName(Buffer.from(definition.id)), definition.value);
+  const { path, value } = jsonRecord(textToShown(definition.id), definition.value);
   // The object shows binary data in Base64.
   const data = secret ?? Buffer.from(textAt(definition.value, 'Spec', 'Data') ?? '', 'base64');
   return { path, value: Buffer.concat([value, data]), masked: secret && maskBytes(value) };
@@ -174,7 +173,7 @@ function coverageOf(
   definitions: readonly Definition[],
 ): CoverageRule[] {
   const { only, parts, volumes, dumps = [], left } = manifest;
-  const folderOf = (id: string) => `${pathName(Buffer.from(id))}/`;
+  const folderOf = (id: string) => `${textToShown(id)}/`;
   const incomplete = new Set(summary?.incomplete?.map(({ folder }) => folder));
   const complete = volumes
     .filter(({ folder }) => !incomplete.has(folder))
@@ -196,7 +195,7 @@ function coverageOf(
   ];
   const shares = sharesOf(manifest).map(({ id, otherIds }) => {
     const isFile = definitions.some((place) => place.id === id && isSingleFile(place));
-    const rootOf = (place: string) => (isFile ? pathName(Buffer.from(place)) : folderOf(place));
+    const rootOf = (place: string) => (isFile ? textToShown(place) : folderOf(place));
     return { prefix: rootOf(id), depth: 0, isCovered: true, sharedAs: otherIds.map(rootOf) };
   });
   return [
@@ -207,7 +206,7 @@ function coverageOf(
     ),
     ...complete.map((folder) => files(folder, true)),
     ...lacking.map((folder) => files(folder, false)),
-    ...lost.map((id) => ({ prefix: pathName(Buffer.from(id)), depth: 0, isCovered: false })),
+    ...lost.map((id) => ({ prefix: textToShown(id), depth: 0, isCovered: false })),
     ...folderCoverageOf(manifest, summary, definitions),
     { prefix: 'dump/', depth: 0, isCovered: only === undefined && parts.includes('dumps') },
     files('volume/', only === undefined && parts.includes('volumes')),
@@ -222,8 +221,8 @@ function savedFileRules({ files, volumes, folders = [] }: SwarmManifest): Covera
   return [...volumes, ...folders].flatMap(({ id }) => {
     const paths = pathsIn(id, files)?.filter((path) => path !== '' && !path.endsWith('/'));
     if (paths === undefined) return [];
-    const patterns = paths.map((path) => patternFor(`/${decodeRawName(path)}`));
-    const place = { prefix: `${pathName(Buffer.from(id))}/`, depth: 0 };
+    const patterns = paths.map((path) => patternFor(`/${rawToText(path)}`));
+    const place = { prefix: `${textToShown(id)}/`, depth: 0 };
     return [
       { ...place, patterns, isCovered: true },
       { ...place, isCovered: false },

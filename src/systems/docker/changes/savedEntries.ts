@@ -1,3 +1,4 @@
+import type { RawName } from '../../../core/util/fileName';
 import { DEFAULT_ENTRY_LIMITS } from '../../../archives/tar/entryChecker';
 import type { EntryState } from '../../../archives/tar/entryStates';
 import { joinSinks, type ContentSink } from '../archive/walkArchive';
@@ -11,11 +12,11 @@ export const FILE_RESTORE_LIMITS = { ...DEFAULT_ENTRY_LIMITS, devices: true };
 
 export interface WantedEntries {
   selection: EntrySelection;
-  /** What is read of a repository, with one character for each byte. Default: all. */
-  paths?: string[];
+  /** What is read of a repository. Default: all. */
+  paths?: RawName[];
   /** Gets the entries' bytes, if these are to be written. */
   kept?: KeptSelections | undefined;
-  onEntry: (path: string, state: EntryState) => void;
+  onEntry: (path: RawName, state: EntryState) => void;
 }
 
 /**

@@ -1,3 +1,4 @@
+import type { RawName } from '../../../core/util/fileName';
 import type { ComparedPlace } from '../../../core/ports';
 import type { HelperMount } from '../helperContainers/helperMounts';
 import type { SharedShell } from '../helperContainers/sharedShell';
@@ -10,15 +11,15 @@ export interface ListedEntry {
   isHardLink?: boolean;
 }
 
-/** By relative names, with one character for each byte. */
-export type Listing = ReadonlyMap<string, ListedEntry>;
+/** By relative names. */
+export type Listing = ReadonlyMap<RawName, ListedEntry>;
 
-/** What turns a volume into its backup. Paths have one character for each byte. */
+/** What turns a volume into its backup. */
 export interface VolumeDelta {
   /** The entries of the backup to write. */
-  written: Set<string>;
+  written: Set<RawName>;
   /** What is deleted before that: the outermost newer entries, and the files that shrink. */
-  deleted: string[];
+  deleted: RawName[];
 }
 
 /** Compares a volume with the content that it will get, while the safety backup reads it. */

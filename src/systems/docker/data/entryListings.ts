@@ -1,4 +1,5 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import type { RawName } from '../../../core/util/fileName';
 import type { FileListings } from '../../../core/model/plan';
 import { EntryStateReader, type EntryState } from '../../../archives/tar/entryStates';
 import type { ContentSink } from '../archive/walkArchive';
@@ -7,13 +8,13 @@ const BATCH_ENTRIES = 1000;
 /** Enough for about 100,000 files. A plan carries its listings to other processes and machines. */
 const MAX_CHARACTERS = 6 << 20;
 
-type Entry = [path: string, state: EntryState];
+type Entry = [path: RawName, state: EntryState];
 
-/** Some entries of a content. Paths have one character for each byte. */
+/** Some entries of a content. */
 export interface EntrySelection {
   /** Equal keys select the same entries. */
   key: string;
-  has(path: string, isFolder: boolean): boolean;
+  has(path: RawName, isFolder: boolean): boolean;
 }
 
 export const ALL_ENTRIES: EntrySelection = { key: 'all', has: () => true };

@@ -1,5 +1,6 @@
+import { type RawName, rawToText } from '../../../core/util/fileName';
 import { isHardwareDevice } from '../../../archives/tar/entryChecker';
-import { decodeRawName, type TarEntry } from '../../../archives/tar/tarHeaders';
+import type { TarEntry } from '../../../archives/tar/tarHeaders';
 import { leftOutTest } from '../../shared/excludedPaths';
 import type { Definition } from '../archive/layout';
 
@@ -11,13 +12,13 @@ export interface PlannedVolume extends Definition {
 
 export const excludedOf = (place: PlannedVolume) => place.excluded;
 
-/** Takes a name in a volume or folder, with one character for each byte. */
-export type EntryTest = (name: string, entry: Pick<TarEntry, 'type' | 'device'>) => boolean;
+/** Takes a name in a volume or folder. */
+export type EntryTest = (name: RawName, entry: Pick<TarEntry, 'type' | 'device'>) => boolean;
 
 /** Returns the test for what a volume's content lacks on purpose. With patterns, it lacks devices too, as a folder does. */
 export function excludedEntryTest(excluded: readonly string[] | undefined): EntryTest {
   if (excluded === undefined) return () => false;
   const isLeftOut = leftOutTest(excluded);
   return (name, entry) =>
-    isHardwareDevice(entry) || isLeftOut(decodeRawName(name), entry.type === 'directory');
+    isHardwareDevice(entry) || isLeftOut(rawToText(name), entry.type === 'directory');
 }

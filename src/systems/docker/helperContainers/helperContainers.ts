@@ -5,6 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
 import { pack } from 'tar-stream';
 import * as z from 'zod';
+import { type RawName, rawPosix, rawToUrl, textToRaw } from '../../../core/util/fileName';
 import { isClusterBackupError } from '../../../core/errors';
 import type { Log } from '../../../core/ports';
 import { retry } from '../../../core/util/retry';
@@ -155,15 +156,9 @@ export class HelperContainers {
     return body;
   }
 
-  /**
-   * Returns the tar of a file or folder, or undefined if it does not exist.
-   *
-   * @param name has one character for each byte, because not every name is UTF-8
-   */
-  async readEntry(container: string, name: string, signal: AbortSignal) {
-    const escaped = posix
-      .join(TARGET, name)
-      .replace(/[^\w./-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
+  /** Returns the tar of a file or folder, or undefined if it does not exist. */
+  async readEntry(container: string, name: RawName, signal: AbortSignal) {
+    const escaped = rawToUrl(rawPosix.join(textToRaw(TARGET), name));
     const path = `/containers/${container}/archive?path=${escaped}`;
     const request = { purpose: 'look at files', signal };
     return (await unlessNotFound(this.engine.stream(path, request)))?.body;

@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import * as z from 'zod';
+import { concatRaw, type RawName } from '../../../core/util/fileName';
 import type { HttpReply } from '../../shared/http/reply';
 import { createdSchema } from '../engine/apiSchemas';
 import { RUN_LABEL } from '../helperContainers/helperContainers';
@@ -106,8 +107,8 @@ export class HelperArchives {
     return created;
   }
 
-  /** @param path in the helper, with one character for each byte */
-  async read(id: string, path: string, request: EngineRequest): Promise<HttpReply> {
+  /** @param path in the helper */
+  async read(id: string, path: RawName, request: EngineRequest): Promise<HttpReply> {
     const helper = this.#helpers.get(id);
     if (helper === undefined) throw new Error(`${id} is not a helper container.`);
     const { purpose, signal } = request;
@@ -129,11 +130,13 @@ export class HelperArchives {
 
   /** Podman writes into a mount only if the request names it, and by default gives all files to the container's user. */
   write(id: string, body: Readable | Buffer, request: EngineRequest): Promise<string> {
-    const isInMount = (path: string) => `/${path}/`.startsWith(`${TARGET}/`);
+    const isInMount = (path: RawName) => `/${path}/`.startsWith(`${TARGET}/`);
     const tar = renamedTar(body, ({ rawPath, rawLink, type }) => ({
-      path: `.${belowTop(rawPath)}`,
+      path: concatRaw('.', belowTop(rawPath)),
       // A link to a missing file deletes a path on Docker. On Podman, a link to a folder does.
-      ...(type === 'hardlink' && { link: isInMount(rawLink) ? `.${belowTop(rawLink)}` : '.' }),
+      ...(type === 'hardlink' && {
+        link: concatRaw('.', isInMount(rawLink) ? belowTop(rawLink) : ''),
+      }),
     }));
     const query = { ...request.query, path: TARGET, copyUIDGID: false };
     return this.engine.send(`/containers/${id}/archive`, tar, { ...request, query });

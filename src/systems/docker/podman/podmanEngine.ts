@@ -1,5 +1,6 @@
 import type { Duplex, Readable } from 'node:stream';
 import type * as z from 'zod';
+import { textToRaw, urlToRaw } from '../../../core/util/fileName';
 import type { HttpReply } from '../../shared/http/reply';
 import { RUN_LABEL } from '../helperContainers/helperContainers';
 import type {
@@ -55,10 +56,8 @@ export class PodmanAwareEngine implements DockerEngine {
   stream(path: string, request: EngineRequest): Promise<HttpReply> {
     const [, id = '', escaped] = ARCHIVE.exec(path) ?? [];
     if (!this.#archives.has(id)) return this.engine.stream(path, request);
-    const raw = escaped?.replace(/%(..)/g, (_, hex: string) =>
-      String.fromCharCode(parseInt(hex, 16)),
-    );
-    const wanted = raw ?? Buffer.from(request.query?.['path'] as string).toString('latin1');
+    const wanted =
+      escaped === undefined ? textToRaw(request.query?.['path'] as string) : urlToRaw(escaped);
     return this.#archives.read(id, wanted, request);
   }
 

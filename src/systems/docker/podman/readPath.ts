@@ -1,7 +1,14 @@
-import { posix } from 'node:path';
 import * as z from 'zod';
+import {
+  concatRaw,
+  type RawName,
+  rawPosix,
+  rawToText,
+  rawToUrl,
+  textToRaw,
+} from '../../../core/util/fileName';
 import type { HttpReply } from '../../shared/http/reply';
-import { decodeRawName, type TarEntry } from '../../../archives/tar/tarHeaders';
+import type { TarEntry } from '../../../archives/tar/tarHeaders';
 import { callEngine } from '../engine/callEngine';
 import { UNKNOWN_OWNER_HEADER, type DockerEngine, type EngineRequest } from '../engine/engine';
 import { EngineStatusError, unlessNotFound } from '../engine/errors';
@@ -40,33 +47,36 @@ const volumeSchema = z.looseObject({
 /**
  * Returns the tar that Docker sends for a path in a helper container.
  *
- * @param path with one character for each byte; the names start with `./` if it ends with `/.`
+ * @param path if it ends with `/.`, the names start with `./`
  */
 export async function readPath(
   engine: DockerEngine,
   helper: Helper,
-  path: string,
+  path: RawName,
   tars: MachineTars,
   request: Request,
 ): Promise<HttpReply> {
-  const top = posix.basename(path);
-  const source = rawNameOf(await sourcePath(engine, helper, tars, request));
-  const target = rawNameOf(helper.target);
-  const rest = posix.relative(target, path);
-  const onMachine = posix.join(source, rest);
-  const name = posix.basename(onMachine);
+  const top = rawPosix.basename(path);
+  const source = textToRaw(await sourcePath(engine, helper, tars, request));
+  const target = textToRaw(helper.target);
+  const rest = rawPosix.relative(target, path);
+  const onMachine = rawPosix.join(source, rest);
+  const name = rawPosix.basename(onMachine);
   // A mount follows a link, and so does Podman's archive API. Inside the mount, a link leads to another name or nowhere.
-  const asked = rest === '' ? MACHINE + source : posix.join(target, rest);
+  const asked = rest === '' ? concatRaw(textToRaw(MACHINE), source) : rawPosix.join(target, rest);
   const open = () =>
-    engine.stream(`/containers/${helper.id}/archive?path=${escape(asked)}`, request);
-  const readParent = () => tars.content(decodeRawName(posix.dirname(onMachine)), true);
+    engine.stream(`/containers/${helper.id}/archive?path=${rawToUrl(asked)}`, request);
+  const readParent = () => tars.content(rawToText(rawPosix.dirname(onMachine)), true);
   const readFolder = async () => {
-    const tree = await tars.tree(decodeRawName(onMachine), helper.isRecursive);
-    const covered = helper.covered.map((one) => `/${posix.relative(rest, rawNameOf(one))}/`);
+    const tree = await tars.tree(rawToText(onMachine), helper.isRecursive);
+    const covered = helper.covered.map((one) => `/${rawPosix.relative(rest, textToRaw(one))}/`);
     const body = renamedTar(tree, ({ rawPath, rawLink, type }) => {
       const below = belowTop(rawPath);
       if (covered.some((start) => below.startsWith(start) && below !== start)) return false;
-      return { path: top + below, ...(type === 'hardlink' && { link: top + belowTop(rawLink) }) };
+      return {
+        path: concatRaw(top, below),
+        ...(type === 'hardlink' && { link: concatRaw(top, belowTop(rawLink)) }),
+      };
     });
     return replyOf(body, { type: 'directory', size: 0 });
   };
@@ -87,14 +97,14 @@ export async function readPath(
   if (probe === undefined) throw notFound(path);
   const owner = entry && { owner: { uid: entry.uid, gid: entry.gid } };
   const body = renamedTar((await open()).body, ({ rawPath }) => ({
-    path: top + belowTop(rawPath),
+    path: concatRaw(top, belowTop(rawPath)),
     ...owner,
   }));
-  const unknown = owner ? {} : { [UNKNOWN_OWNER_HEADER]: decodeRawName(onMachine) };
+  const unknown = owner ? {} : { [UNKNOWN_OWNER_HEADER]: rawToText(onMachine) };
   return { ...probe, headers: { ...probe.headers, ...unknown }, body };
 
   async function hasParent(): Promise<boolean> {
-    const parent = `/containers/${helper.id}/archive?path=${escape(posix.dirname(asked))}`;
+    const parent = `/containers/${helper.id}/archive?path=${rawToUrl(rawPosix.dirname(asked))}`;
     const reply = await unlessNotFound(engine.stream(parent, request));
     reply?.body.destroy();
     return reply !== undefined && isFolderStat(reply);
@@ -141,15 +151,7 @@ function replyOf(body: HttpReply['body'], { type, size }: Pick<TarEntry, 'type' 
   return { status: 200, headers: { [STAT_HEADER]: stat.toString('base64') }, body };
 }
 
-function notFound(path: string): EngineStatusError {
-  const text = `Could not find the file ${decodeRawName(path)}`;
+function notFound(path: RawName): EngineStatusError {
+  const text = `Could not find the file ${rawToText(path)}`;
   return new EngineStatusError(404, text, `${text}.`);
-}
-
-function rawNameOf(text: string): string {
-  return Buffer.from(text).toString('latin1');
-}
-
-function escape(raw: string): string {
-  return raw.replace(/[^\w./-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
 }

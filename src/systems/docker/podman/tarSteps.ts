@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import type { RawName } from '../../../core/util/fileName';
 import { EntryPicker } from '../../../archives/tar/entryPicker';
 import type { EntryNames } from '../../../archives/tar/renamedEntry';
 import { TAR_BLOCK_BYTES, type TarEntry } from '../../../archives/tar/tarHeaders';
@@ -38,7 +39,7 @@ export function renamedTar(
 }
 
 /** Returns what follows a path's first name: `/a/b` for `top/a/b`. */
-export function belowTop(path: string): string {
+export function belowTop(path: RawName): RawName {
   return path.replace(/^[^/]*/, '');
 }
 

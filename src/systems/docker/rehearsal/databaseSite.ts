@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream';
+import { rawToText } from '../../../core/util/fileName';
 import type { DatabaseSource, RunContext } from '../../../core/ports';
 import { asError } from '../../../core/util/catchErrors';
 import { EntryPicker } from '../../../archives/tar/entryPicker';
@@ -188,7 +189,7 @@ async function sendFiles(
 ): Promise<void> {
   const subject = `The content of ${place}`;
   const pick = (entry: TarEntry) =>
-    isLeftOut?.(normalizeEntryPath(entry.path), entry.size) !== true &&
+    isLeftOut?.(rawToText(normalizeEntryPath(entry.rawPath)), entry.size) !== true &&
     namesInHelper(subject, entry);
   const picker = new EntryPicker(pick, subject);
   const phase = `Reading the files of ${saved.name}`;

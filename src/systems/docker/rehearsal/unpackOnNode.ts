@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { decodeRawName } from '../../../archives/tar/tarHeaders';
+import { rawToText } from '../../../core/util/fileName';
 import type { RunContext } from '../../../core/ports';
 import type { LeftOutTest } from '../../../databases/rehearse/site';
 import type { DockerConnections } from '../cluster/connections';
@@ -45,7 +45,7 @@ export async function unpackOnNode(
   const place: ResticPlace = {
     store: { volume },
     isLeftAlone: (name, _live, saved) =>
-      isHardware(saved) || isLeftOut(decodeRawName(name), saved?.size ?? 0),
+      isHardware(saved) || isLeftOut(rawToText(name), saved?.size ?? 0),
   };
   const restic = new NodeRestic(engines, helpers, backup.inRepositories, context);
   try {

@@ -1,3 +1,4 @@
+import type { RawName } from '../../../core/util/fileName';
 import { hasCode, rewordError } from '../../../core/errors';
 import { stoppedNames } from '../../../core/model/changeGuards';
 import type { PlannedChange } from '../../../core/model/plan';
@@ -135,7 +136,7 @@ async function readNeeded(
   };
   const uploadsTo = new Set<NodeEngine>();
   const asTar = new Set<string>();
-  const listings = new Map<string, Map<string, ListedEntry>>();
+  const listings = new Map<string, Map<RawName, ListedEntry>>();
   for (const dump of streamsOf(source.manifest)) {
     const isNeeded = ({ id }: PlannedChange) =>
       `${id}/`.startsWith(`${dump.id}/`) ||

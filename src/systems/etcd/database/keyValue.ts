@@ -1,4 +1,4 @@
-import { pathBytes, pathName } from '../../../core/contents/pathName';
+import { bytesToShown, shownToBytes } from '../../../core/util/fileName';
 import { Message } from './protobuf';
 
 export interface KeyValue {
@@ -24,8 +24,8 @@ export function parseKeyValue(bytes: Buffer): KeyValue {
 
 const KEY_FOLDER = 'key/';
 
-export const pathOfKey = (key: Buffer): string => KEY_FOLDER + pathName(key);
-export const keyOfPath = (path: string): Buffer => pathBytes(path.slice(KEY_FOLDER.length));
+export const pathOfKey = (key: Buffer): string => KEY_FOLDER + bytesToShown(key);
+export const keyOfPath = (path: string): Buffer => shownToBytes(path.slice(KEY_FOLDER.length));
 
 /** The prefix of Kubernetes, and those of OpenShift. */
 export const KUBERNETES_PREFIX = /^\/(?:registry|kubernetes\.io|openshift\.io)\//;

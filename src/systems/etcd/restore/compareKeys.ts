@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { bytesToRaw, type RawName, rawToBytes } from '../../../core/util/fileName';
 import { coreErrors } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { compareCodeUnits } from '../../shared/jsonValues';
@@ -10,14 +11,14 @@ const BATCH_BYTES = 2 << 20;
 
 /** What is compared of a key. The summaries of all keys are in memory, and so have no values. */
 interface KeySummary {
-  key: string;
+  key: RawName;
   size: number;
   digest: string;
 }
 
 export function summaryOf({ key, value, modRevision, lease }: KeyValue): KeySummary {
   return {
-    key: key.toString('latin1'),
+    key: bytesToRaw(key),
     size: key.length + value.length,
     digest: `${hash('sha256', value, 'base64')} ${modRevision} ${lease}`,
   };
@@ -39,12 +40,12 @@ export async function compareKeys(
   let done = 0;
   for (const [index, batch] of batches.entries()) {
     const firstOfNext = batches[index + 1]?.[0];
-    const end = firstOfNext === undefined ? ZERO_KEY : Buffer.from(firstOfNext.key, 'latin1');
+    const end = firstOfNext === undefined ? ZERO_KEY : rawToBytes(firstOfNext.key);
     const found = await readRange(client, { key: start, end, revision }, signal);
     const wrong = firstDifference(batch, found.map(summaryOf));
     if (wrong !== undefined) {
       throw coreErrors.checkAfterRestore({
-        message: `The restored keys differ from the backup at ${pathOfKey(Buffer.from(wrong.key, 'latin1'))}.`,
+        message: `The restored keys differ from the backup at ${pathOfKey(rawToBytes(wrong.key))}.`,
       });
     }
     start = end;

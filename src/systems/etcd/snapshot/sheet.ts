@@ -1,4 +1,4 @@
-import { pathName } from '../../../core/contents/pathName';
+import { latin1ToRaw, rawToShown, textToRaw } from '../../../core/util/fileName';
 import type { Description, KeysQuery, ReadBackup, RecordStat } from '../../../core/ports';
 import type { Notice, Table } from '../../../core/model/sheet';
 import { listText } from '../../../text/figures';
@@ -95,7 +95,7 @@ function intactNotice({ hasHash, hasBadFreelist }: EtcdFacts): Notice {
 
 /** The largest first. The smallest of many share the last row. */
 function sizesByPrefix(keys: readonly Revision[], { depth, filter }: KeysQuery): RecordStat[] {
-  const start = Buffer.from(filter).toString('latin1');
+  const start = textToRaw(filter);
   const groups = new Map<string, RecordStat>();
   for (const { name: key, size } of keys) {
     if (!key.startsWith(start)) continue;
@@ -109,5 +109,5 @@ function sizesByPrefix(keys: readonly Revision[], { depth, filter }: KeysQuery):
     all.push(
       rest.reduce((a, b) => ({ name: '(others)', count: a.count + b.count, sum: a.sum + b.sum })),
     );
-  return all.map((one) => ({ ...one, name: pathName(Buffer.from(one.name, 'latin1')) }));
+  return all.map((one) => ({ ...one, name: rawToShown(latin1ToRaw(one.name)) }));
 }

@@ -1,4 +1,4 @@
-import { pathBytes, pathPart } from '../../../core/contents/pathName';
+import { shownToText, textToShownPart } from '../../../core/util/fileName';
 
 /** The objects of one resource in one namespace, or those of a resource without namespaces. */
 export interface Collection {
@@ -13,12 +13,12 @@ export interface ObjectRef extends Collection {
 
 /** `namespace/shop/deployments.apps/`, or `cluster/nodes/`. */
 export function folderOf({ resource, namespace }: Collection): string {
-  const parent = namespace === undefined ? 'cluster' : `namespace/${pathPart(namespace)}`;
-  return `${parent}/${pathPart(resource)}/`;
+  const parent = namespace === undefined ? 'cluster' : `namespace/${textToShownPart(namespace)}`;
+  return `${parent}/${textToShownPart(resource)}/`;
 }
 
 export function pathOf(ref: ObjectRef): string {
-  return folderOf(ref) + pathPart(ref.name);
+  return folderOf(ref) + textToShownPart(ref.name);
 }
 
 /** Returns as much as a path names, so a folder has no `name`. Undefined if no object can be at or below the path. */
@@ -26,7 +26,7 @@ export function parsePath(path: string): Partial<ObjectRef> | undefined {
   const [root, ...parts] = path
     .replace(/\/$/, '')
     .split('/')
-    .map((part) => (part.includes('%') ? pathBytes(part).toString() : part));
+    .map((part) => (part.includes('%') ? shownToText(part) : part));
   if (root !== 'cluster' && root !== 'namespace') return undefined;
   const namespace = root === 'namespace' ? parts.shift() : undefined;
   const [resource, name, ...rest] = parts;

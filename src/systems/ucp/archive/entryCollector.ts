@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
+import { rawToText } from '../../../core/util/fileName';
 import { defined } from '../../../core/util/defined';
 import type { SnapshotReport } from '../../../core/ports';
 import { snapshotErrors } from '../../../archives/snapshotErrors';
 import { EntryChecker } from '../../../archives/tar/entryChecker';
-import { decodeRawName, type TarEntry } from '../../../archives/tar/tarHeaders';
+import type { TarEntry } from '../../../archives/tar/tarHeaders';
 import type { TarListener } from '../../../archives/tar/tarReader';
 import { CertificateCollector, isCertificateFile, MAX_PEM_BYTES } from './certificates';
 import {
@@ -72,7 +73,7 @@ export class UcpEntryCollector implements TarListener {
       this.fileBytes += entry.size;
     }
     // The engine's descriptions of containers are top-level files, next to the volumes.
-    this.current = isFile && name === path ? '' : decodeRawName(name);
+    this.current = isFile && name === path ? '' : rawToText(name);
     if (this.current !== '') {
       const volume = this.volume(this.current);
       if (isFile) {
@@ -82,7 +83,7 @@ export class UcpEntryCollector implements TarListener {
     }
     if (path === SERVER_KEY) this.recordServerKey(entry);
     const isPem = isFile && isCertificateFile(path, entry.stored);
-    this.pemPath = isPem ? decodeRawName(path) : undefined;
+    this.pemPath = isPem ? rawToText(path) : undefined;
     this.pemFill = 0;
   }
 

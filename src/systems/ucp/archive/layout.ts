@@ -12,6 +12,8 @@ import { isAtLeast } from '../../../core/util/versions';
  * procedure".
  */
 
+import { EMPTY_NAME, type RawName } from '../../../core/util/fileName';
+
 /** The file extension of a backup of UCP or MKE in a backup folder. UCP's own files have no specific one. */
 export const UCP_ENDING = '.ucp.tar';
 
@@ -42,8 +44,8 @@ export const UCP_VOLUMES: readonly string[] = [
 export const UCP_FOLDER = /^ucp-[A-Za-z0-9_.-]{1,200}$/;
 
 /** Returns the volume of an entry: the first part of its path, or "" for the root. */
-export function volumeOf(path: string): string {
-  return path.split('/').find((part) => part !== '' && part !== '.') ?? '';
+export function volumeOf(path: RawName): RawName {
+  return path.split('/').find((part) => part !== '' && part !== '.') ?? EMPTY_NAME;
 }
 
 /** UCP was renamed to MKE in 3.3. */

@@ -1,6 +1,6 @@
 /* An export is a tar with a head, the gzip pieces of each content, a summary, and checksums. See docs/reference/upsun-format.md. */
 import * as z from 'zod';
-import { pathPart } from '../../../core/contents/pathName';
+import { textToShownPart } from '../../../core/util/fileName';
 import { dumpContentsSchema } from '../../../databases/record';
 import { isWithin } from '../../../core/util/posixPaths';
 
@@ -110,7 +110,7 @@ export function failureMember({ file }: Content): string {
 }
 
 export function variableId({ level, name }: Variable): string {
-  return `variable/${level}/${pathPart(name)}`;
+  return `variable/${level}/${textToShownPart(name)}`;
 }
 
 /** Returns the content that has a path. A mount can be inside another one. */

@@ -1,4 +1,4 @@
-import { pathPart } from '../../../core/contents/pathName';
+import { textToShownPart } from '../../../core/util/fileName';
 import { hasCode, messageOf } from '../../../core/errors';
 import type { Deployment } from '../api/apiSchemas';
 import type { Ask, Container } from './containers';
@@ -91,7 +91,7 @@ async function addService(
   const names = new Set([...declared, ...accesses.map(({ name }) => name)]);
   const cause = usable.length > 0 ? 'no relationship can dump it' : `its apps lack ${programs[0]}`;
   for (const name of names) {
-    const id = `dump/${service}/${pathPart(name)}`;
+    const id = `dump/${service}/${textToShownPart(name)}`;
     const own = accesses.filter((access) => access.name === name);
     const best = bestAccess(own, configuration);
     if (best === undefined) {

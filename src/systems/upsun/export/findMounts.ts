@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { pathName } from '../../../core/contents/pathName';
+import { textToShown } from '../../../core/util/fileName';
 import { messageOf } from '../../../core/errors';
 import { isWithin } from '../../../core/util/posixPaths';
 import type { Ask, Container } from './containers';
@@ -19,8 +19,7 @@ interface Declared extends Pick<Mount, 'id' | 'name' | 'inner'> {
 
 const TOP = '.';
 const relative = (path: string) => posix.resolve('/', path).slice(1);
-const mountId = ({ name }: Container, path: string) =>
-  `mount/${name}/${pathName(Buffer.from(path))}`;
+const mountId = ({ name }: Container, path: string) => `mount/${name}/${textToShown(path)}`;
 const isTemporary = ({ source }: Declared) => source === 'tmp' || source === 'temporary';
 
 /** Adds the mounts of all containers. Two count as one only if both the deployment and their containers say so. */

@@ -1,4 +1,4 @@
-import { pathName } from '../../../core/contents/pathName';
+import { textToShown } from '../../../core/util/fileName';
 import { truncatedListText } from '../../../text/figures';
 import { isWithin } from '../../../core/util/posixPaths';
 import { upsunErrors } from '../errors';
@@ -32,7 +32,7 @@ export function mountLacks(
   const detail = `the app may not read ${truncatedListText(unread, 3)}`;
   // A name that is cut off, or is not UTF-8, could be any path.
   const paths = unread.map((path) =>
-    isCut || path.includes('\uFFFD') ? id : `${id}/${pathName(Buffer.from(path))}`,
+    isCut || path.includes('\uFFFD') ? id : `${id}/${textToShown(path)}`,
   );
   if (paths.some((path) => replaced.some((one) => isWithin(path, one) || isWithin(one, path)))) {
     throw upsunErrors.commandFailed({

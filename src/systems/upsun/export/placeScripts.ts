@@ -1,4 +1,4 @@
-import { pathBytes } from '../../../core/contents/pathName';
+import { shownToBytes } from '../../../core/util/fileName';
 import { shellWord } from '../../../text/escape';
 import { shellScript, withoutComments } from '../../../text/script';
 import { LAST_LINE } from '../../../databases/engines/mysql/mysqlScanner';
@@ -60,7 +60,7 @@ export function mountScript(
   paths: readonly string[] = [],
 ): string {
   const encoded = paths.map(
-    (path) => `'${[...pathBytes(path)].map((byte) => `\\0${byte.toString(8)}`).join('')}'`,
+    (path) => `'${[...shownToBytes(path)].map((byte) => `\\0${byte.toString(8)}`).join('')}'`,
   );
   return shellScript([mount, [call, ...encoded].join(' ')], {
     folder: name,

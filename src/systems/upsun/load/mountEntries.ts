@@ -1,4 +1,4 @@
-import { pathName } from '../../../core/contents/pathName';
+import { type RawName, rawToShown } from '../../../core/util/fileName';
 import type { EnvironmentDataChange } from '../../../core/model/changeTypes';
 import { EntryChecker } from '../../../archives/tar/entryChecker';
 import { EntryPicker } from '../../../archives/tar/entryPicker';
@@ -8,7 +8,7 @@ import { isWithin } from '../../../core/util/posixPaths';
 
 export type LinkedContents = NonNullable<EnvironmentDataChange['linkedContents']>;
 
-const pathOf = (raw: string) => pathName(Buffer.from(raw.replace(/^\.\//, ''), 'latin1'));
+const pathOf = (raw: RawName) => rawToShown(raw.replace(/^\.\//, ''));
 
 /** Returns those of the paths that a mount's tar has, each with the contents that its hard links need. */
 export async function findPaths(

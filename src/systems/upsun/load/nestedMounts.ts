@@ -1,4 +1,4 @@
-import { pathName } from '../../../core/contents/pathName';
+import { textToShown } from '../../../core/util/fileName';
 import type { RestoreChoices } from '../../../core/model/model';
 import type { PlanLine, PlannedChange } from '../../../core/model/plan';
 import { info, warning } from '../../../core/model/planLines';
@@ -27,7 +27,7 @@ export function sparedMounts(
   const active = changes.filter(isActiveChange).map(({ id }) => id);
   const written = active.filter((id) => contentAt(head, id) === content);
   return target.nested.flatMap((mount) => {
-    const folder = `${content.id}/${pathName(Buffer.from(mount.path))}`;
+    const folder = `${content.id}/${textToShown(mount.path)}`;
     if (!written.some((id) => folder.startsWith(`${id}/`))) return [];
     const own = head.contents.find(
       (other) => targetOf(other, head, survey, choices)?.id === mount.id,
@@ -48,7 +48,7 @@ export function sparedLine({ id, path, isWritten }: SparedMount, outer: Content)
 /** @param path in the outer mount, as `ls` prints it */
 export function isSpared(path: string, spared: readonly SparedMount[]): boolean {
   return spared.some((mount) => {
-    const folder = pathName(Buffer.from(mount.path));
+    const folder = textToShown(mount.path);
     return mount.isWritten ? path === folder : isWithin(path, folder);
   });
 }

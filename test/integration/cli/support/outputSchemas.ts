@@ -290,7 +290,17 @@ export const outputSchemas = {
     activities: z.array(
       z.object({
         id: z.string(),
-        kind: z.enum(['backup', 'restore', 'verify', 'delete', 'export', 'adopt', 'prune', 'undo', 'refill']),
+        kind: z.enum([
+          'backup',
+          'restore',
+          'verify',
+          'delete',
+          'export',
+          'adopt',
+          'prune',
+          'undo',
+          'refill',
+        ]),
         cluster: z.string(),
         by: z.string(),
         started: z.string(),

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { latin1ToRaw } from '../../../../src/core/util/fileName';
 import { EntryPicker } from '../../../../src/archives/tar/entryPicker';
 import { EntryStateReader, type EntryState } from '../../../../src/archives/tar/entryStates';
 import type { EntryNames } from '../../../../src/archives/tar/renamedEntry';
@@ -62,7 +63,7 @@ describe('picking entries of a tar', () => {
   });
 
   it('renames entries and changes nothing else', async () => {
-    const latin = `./caf\xe9/${long}`;
+    const latin = latin1ToRaw(`./caf\xe9/${long}`);
     const { before, after } = await pick(
       { [`./${long}/b`]: { path: latin }, './hard': { link: latin } },
       700,

@@ -55,6 +55,15 @@ describe('a tar that is joined from several attempts', () => {
     { name: './d', content: text },
   ];
 
+  it('reports a file that was cut off and then deleted by its readable name', async () => {
+    const root = { name: './', type: 'directory' as const };
+    const first = await tarWith([root, { name: './café', content: 'x'.repeat(10_000) }]);
+    const tar = new JoinedTar(WHAT);
+    feedAttempt(tar, first.subarray(0, 5000), 4096, true);
+    feedAttempt(tar, await tarWith([root]), 4096, false);
+    assert.deepEqual([...tar.truncatedFiles], ['café']);
+  });
+
   it('is identical to the engine’s tar if it was not interrupted', async () => {
     const whole = await tarWith(files('x'));
     for (const chunk of [1, 511, 4096, whole.length]) {

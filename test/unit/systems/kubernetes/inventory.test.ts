@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { latin1ToRaw } from '../../../../src/core/util/fileName';
 import type { DataContent } from '../../../../src/core/model/incrementalData';
 import { nextInventory } from '../../../../src/core/protection/nextInventory';
 import { selectionOf } from '../../../../src/systems/kubernetes/archive/selection';
@@ -121,7 +122,7 @@ describe('The inventory of a Kubernetes backup', () => {
 describe('The restore of a claim with unreadable files', () => {
   const keeps = (unread: string[], name: string) =>
     unpackRequest({ content: { ...content, unread } }, '').isLeftAlone?.(
-      name,
+      latin1ToRaw(name),
       undefined,
       undefined,
     );

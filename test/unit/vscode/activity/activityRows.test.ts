@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict';
-import {
-  foldActivities,
-  type MachineActivity,
-} from '../../../../src/vscode/activity/activityRows';
+import { foldActivities, type MachineActivity } from '../../../../src/vscode/activity/activityRows';
 
 /** An activity that starts at this second, and takes one second. */
 function at(

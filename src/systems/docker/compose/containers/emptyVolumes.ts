@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { textToRaw } from '../../../../core/util/fileName';
 import { isCancellation, messageOf } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import { HELPER_MOUNT, type HelperContainers } from '../../helperContainers/helperContainers';
@@ -61,7 +62,7 @@ async function onlyEntryOf(tar: Readable, volume: string): Promise<EmptyEntry | 
   const reader = new TarReader(
     {
       entry: ({ mode, uid, gid, mtime }) =>
-        entries.push({ path: HELPER_MOUNT, mode, uid, gid, mtime }),
+        entries.push({ path: textToRaw(HELPER_MOUNT), mode, uid, gid, mtime }),
     },
     { what: `The tar of the volume ${volume}`, allowTrailingZeros: true },
   );

@@ -1,3 +1,4 @@
+import type { RawName } from '../../../../core/util/fileName';
 import { isClusterBackupError } from '../../../../core/errors';
 import type { HelperContainers } from '../../helperContainers/helperContainers';
 import { readFirstTarFile } from '../../engine/readFirstFile';
@@ -61,7 +62,7 @@ export async function isEmptyFolder(
 ): Promise<boolean> {
   const status = await paths.status(path);
   if (status.state !== 'exists' || status.type !== 'folder') return false;
-  const names: string[] = [];
+  const names: RawName[] = [];
   const reader = new TarReader(
     { entry: ({ rawPath }) => void names.push(normalizeEntryPath(rawPath)) },
     { what: `The tar of ${path}`, allowTrailingZeros: true },

@@ -1,8 +1,9 @@
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
+import { textToRaw } from '../../../../core/util/fileName';
 import { HELPER_MOUNT, type HelperContainers } from '../../helperContainers/helperContainers';
 import { tarOfEmptyEntries, tarOfSmallFile } from '../../../../archives/tar/emptyEntries';
-import { createParents, entryNameOf } from '../../data/folders/write/createParents';
+import { createParents } from '../../data/folders/write/createParents';
 import type { MountedFile } from '../../objects/mountedFiles';
 
 /** The time that an engine gets to write a small file. */
@@ -14,12 +15,12 @@ type Attributes = Pick<MountedFile, 'File' | 'Modified' | 'Parents'>;
 export function tarOfFile(name: string, { File, Modified }: Attributes, bytes: Buffer): Buffer {
   const { Mode: mode, UID: uid, GID: gid } = File;
   const mtime = Modified ?? Date.now() / 1000;
-  return tarOfSmallFile({ path: entryNameOf(name), mode, uid, gid, mtime }, bytes);
+  return tarOfSmallFile({ path: textToRaw(name), mode, uid, gid, mtime }, bytes);
 }
 
 function tarOfLink(name: string, { File }: Attributes, target: string): Buffer {
   const owner = { uid: File.UID, gid: File.GID, mode: 0o777, mtime: Date.now() / 1000 };
-  const link = { path: entryNameOf(name), link: entryNameOf(target), isSymbolic: true };
+  const link = { path: textToRaw(name), link: textToRaw(target), isSymbolic: true };
   return tarOfEmptyEntries([{ ...owner, ...link }]);
 }
 

@@ -1,5 +1,11 @@
 import type { Readable } from 'node:stream';
 import * as z from 'zod';
+import {
+  childName,
+  EMPTY_NAME,
+  latin1ToRaw,
+  type RawName,
+} from '../../../../core/util/fileName';
 import { messageOf, throwIfCancelled } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import { parseJson } from '../../../../core/util/parseJson';
@@ -25,14 +31,14 @@ const lineSchema = z.union([
   z.tuple([z.string(), z.record(z.string(), z.string())]),
 ]);
 
-/** By the paths in a place, with one character for each byte. The root's path is empty. */
-export type PlaceAttributes = Map<string, ReadonlyMap<string, Buffer>>;
+/** By the paths in a place. The root's path is empty. */
+export type PlaceAttributes = Map<RawName, ReadonlyMap<string, Buffer>>;
 
 interface ListedPlace {
   id: string;
   mount: HelperMount;
   /** Default: all. */
-  paths: readonly string[] | undefined;
+  paths: readonly RawName[] | undefined;
 }
 
 /**
@@ -58,7 +64,7 @@ export async function readAttributes(
         const line = parseJson(text, lineSchema);
         if (line === null) return;
         if (line === undefined) break;
-        if (line.length === 2) found.add(...line);
+        if (line.length === 2) found.add(latin1ToRaw(line[0]), line[1]);
       }
       throw new Error('its list is incomplete');
     });
@@ -110,7 +116,7 @@ class FoundAttributes {
 
   constructor(private readonly places: readonly ListedPlace[]) {}
 
-  add(path: string, values: Record<string, string>): void {
+  add(path: RawName, values: Record<string, string>): void {
     const [index, ...names] = path.slice(ROOT.length + 1).split('/');
     const id = this.places[Number(index)]?.id;
     if (id === undefined) return;
@@ -122,7 +128,10 @@ class FoundAttributes {
       known ??
       new Map(Object.entries(values).map(([name, text]) => [name, Buffer.from(text, 'latin1')]));
     this.#distinct.set(key, attributes);
-    const ofPlace = this.byPlace.get(id) ?? new Map<string, typeof attributes>();
-    this.byPlace.set(id, ofPlace.set(names.filter(Boolean).join('/'), attributes));
+    const ofPlace = this.byPlace.get(id) ?? new Map<RawName, typeof attributes>();
+    this.byPlace.set(
+      id,
+      ofPlace.set(names.filter(Boolean).reduce(childName, EMPTY_NAME), attributes),
+    );
   }
 }

@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { finished } from 'node:stream/promises';
+import type { RawName } from '../../../../core/util/fileName';
 import type { HelperShell } from '../../../../core/ports';
 import { helperError } from '../../../../restic/read/inPlace/helperFiles';
 import { shellScript } from '../../../../text/script';
@@ -14,8 +15,8 @@ const MAX_ERROR_LENGTH = 2000;
 const SCRIPT = shellScript([writeSparse], { block_bytes: HOLE_BYTES });
 
 interface EmptyFile {
-  /** In the helper, with one character for each byte. */
-  path: string;
+  /** In the helper. */
+  path: RawName;
   size: number;
   /** Seconds since 1970. */
   mtime: number;

@@ -1,3 +1,4 @@
+import { textToRaw } from '../../../../core/util/fileName';
 import { messageOf, throwIfCancelled } from '../../../../core/errors';
 import type { HelperShell, RunContext } from '../../../../core/ports';
 import { HOLE_BYTES } from '../../../../archives/tar/holes';
@@ -77,7 +78,7 @@ export class SparseWriters {
       await ensureHelperImage(host, this.context);
       await withResticOn(host, [], signal, async (shell) => {
         const sample = Buffer.alloc(HOLE_BYTES + 1).fill(1, HOLE_BYTES);
-        const empty = { path: '/tmp/sparse', size: sample.length, mtime: 0 };
+        const empty = { path: textToRaw('/tmp/sparse'), size: sample.length, mtime: 0 };
         const file = new SparseFile(shell, empty, signal);
         await file.write(sample);
         await file.end();

@@ -1,4 +1,4 @@
-import { pathName } from '../../../../core/contents/pathName';
+import { textToShown } from '../../../../core/util/fileName';
 import type { CoverageRule, PartialBackup } from '../../../../core/ports';
 import type { Definition, SwarmManifest, SwarmSummary } from '../../archive/layout';
 import { folderSchema, machinePathOf } from './folder';
@@ -40,7 +40,7 @@ export function folderCoverageOf(
   );
   const nodes = new Set([...folders, ...lacking, ...named].flatMap(({ node }) => node ?? []));
   const rules = [...nodes].flatMap((node) => {
-    const prefix = `${FOLDERS_PREFIX}${pathName(Buffer.from(node))}/`;
+    const prefix = `${FOLDERS_PREFIX}${textToShown(node)}/`;
     const patternsOf = (list: readonly { node?: string | undefined; name: string }[]) =>
       list.flatMap((one) => (one.node === node ? patternFor(machinePathOf(one)) : []));
     const rule = (patterns: readonly string[], isCovered: boolean) =>

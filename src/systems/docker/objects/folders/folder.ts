@@ -41,12 +41,3 @@ export function isSingleFile({ kind, value }: Pick<Definition, 'kind' | 'value'>
 export function contentRootOf({ Name, Type }: Pick<MountedFolder, 'Name' | 'Type'>): string {
   return Type === 'file' ? posix.dirname(`/${Name}`) : `/${Name}`;
 }
-
-/** Returns `a/b` and `a` for `a/b/c`. */
-export function parentFolders(path: string): string[] {
-  const found: string[] = [];
-  for (let at = path.lastIndexOf('/'); at > 0; at = path.lastIndexOf('/', at - 1)) {
-    found.push(path.slice(0, at));
-  }
-  return found;
-}

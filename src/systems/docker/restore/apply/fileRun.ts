@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
+import { textToRaw } from '../../../../core/util/fileName';
 import { coreErrors } from '../../../../core/errors';
 import type { Definition } from '../../archive/layout';
 import { machinePathOf } from '../../objects/folders/folder';
 import { isSkippedPath } from '../../objects/folders/pathRules';
 import type { RunState } from './runState';
-import { entryNameOf } from '../../data/folders/write/createParents';
 import { deleteEntries } from '../../data/folders/write/deleteEntries';
 import { openMachine, type TargetMachine } from '../../data/folders/write/targetFolder';
 import { contentToWrite } from '../../compose/files/decideFile';
@@ -74,7 +74,7 @@ export class FileRun {
       Parents.push({ ...parent, Path: await paths.realPath(parent.Path) });
     }
     if (await isEmptyFolder(machine, target, context.signal)) {
-      const name = entryNameOf(posix.basename(target));
+      const name = textToRaw(posix.basename(target));
       await deleteEntries(helpers, { folder: posix.dirname(target) }, [name], context);
     }
     const { Link: link } = file;

@@ -1,3 +1,4 @@
+import { EMPTY_NAME } from '../../../../core/util/fileName';
 import { messageOf, throwIfCancelled } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/model/plan';
 import { textAt } from '../../../shared/jsonValues';
@@ -84,7 +85,7 @@ export class PlaceRun {
     const isEmptied = keepsVolume(change) && change.destructive === true && !volume.excluded;
     if (!isEmptied || this.onNode !== undefined) return;
     this.delta = delta;
-    const paths = delta?.deleted ?? [''];
+    const paths = delta?.deleted ?? [EMPTY_NAME];
     await deleteEntries(await run.helpers.on(on.engine), { volume: name }, paths, run.context);
   }
 

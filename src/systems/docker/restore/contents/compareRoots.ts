@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { parentFolders, type RawName } from '../../../../core/util/fileName';
 import { hasCode, isCancellation, messageOf } from '../../../../core/errors';
 import type { RestoreChoices } from '../../../../core/model/model';
 import type { CachedReads } from '../../../../core/model/plan';
@@ -16,7 +17,6 @@ import type { RunHelpers } from '../../helperContainers/runHelpers';
 import { compareTar, type Root } from './root';
 import { isWithin } from '../../../../core/util/posixPaths';
 import { mapConcurrently } from '../../../../core/util/concurrent';
-import { parentFolders } from '../../objects/folders/folder';
 
 /** The default limit on the bytes that are read for comparisons. */
 const DEFAULT_COMPARE_BYTES = 2 ** 30;
@@ -245,7 +245,7 @@ class Comparison {
 type ComparedRoot = Pick<Root, 'type' | 'keepsPaths' | 'isKept' | 'nested'>;
 
 /** Returns whether an entry is compared. @param ignored paths that are not, with everything below them */
-function entryTestOf({ type, isKept }: ComparedRoot, ignored: readonly string[]): Root['isKept'] {
+function entryTestOf({ type, isKept }: ComparedRoot, ignored: readonly RawName[]): Root['isKept'] {
   if (type === 'file') return (_, entry) => entry.type === 'file';
   return (name, entry) => !isKept(name, entry) && !ignored.some((path) => isWithin(name, path));
 }
@@ -254,28 +254,28 @@ function entryTestOf({ type, isKept }: ComparedRoot, ignored: readonly string[])
 export class EntriesChecksum {
   sum = 0n;
   bytes = 0;
-  readonly nested = new Set<string>();
+  readonly nested = new Set<RawName>();
   /** What each folder has added to `sum`, if the root keeps paths. */
-  private readonly folders = new Map<string, bigint>();
-  private readonly aboveKept = new Set<string>();
+  private readonly folders = new Map<RawName, bigint>();
+  private readonly aboveKept = new Set<RawName>();
   private readonly isCompared: Root['isKept'];
 
   constructor(
     private readonly root: ComparedRoot,
-    ignored: readonly string[] = [],
+    ignored: readonly RawName[] = [],
   ) {
     this.isCompared = entryTestOf(root, ignored);
   }
 
   /** Counts an entry's size before its bytes are read. @returns whether to `add` it */
-  begin(name: string, entry: Pick<TarEntry, 'type' | 'device' | 'size'>): boolean {
+  begin(name: RawName, entry: Pick<TarEntry, 'type' | 'device' | 'size'>): boolean {
     const isWanted = this.isCompared(name, entry);
     if (isWanted) this.bytes += entry.size;
     else for (const folder of parentFolders(name)) this.aboveKept.add(folder);
     return isWanted;
   }
 
-  add(name: string, state: EntryState): void {
+  add(name: RawName, state: EntryState): void {
     const { type, keepsPaths, nested } = this.root;
     if (nested.includes(name)) this.nested.add(name);
     // Kept files change the times of their folders.

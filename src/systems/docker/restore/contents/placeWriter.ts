@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { concatRaw, type RawName } from '../../../../core/util/fileName';
 import type { HelperShell } from '../../../../core/ports';
 import { asError } from '../../../../core/util/catchErrors';
 import { helperError } from '../../../../restic/read/inPlace/helperFiles';
@@ -35,8 +36,8 @@ export interface Selection {
 
 export const WHOLE_VOLUME: Selection = { replacesKinds: true, pick: () => true };
 
-/** @param paths of a volume, with one character for each byte */
-export function onlyPaths(paths: ReadonlySet<string>): Selection {
+/** @param paths of a volume */
+export function onlyPaths(paths: ReadonlySet<RawName>): Selection {
   // No tar shows a socket, which may be where the backup has a folder.
   return { replacesKinds: true, pick: ({ rawPath }) => paths.has(normalizeEntryPath(rawPath)) };
 }
@@ -167,7 +168,7 @@ export class PlaceWriter implements ContentSink {
         })
         .catch(reject);
     });
-    const path = `/${normalizeEntryPath(rawPath)}`;
+    const path = concatRaw('/', normalizeEntryPath(rawPath));
     const signal = AbortSignal.any([this.task.signal, stop.signal]);
     this.file = new SparseFile(await this.shell, { path, size, mtime }, signal);
   }

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { rawToText } from '../../../../core/util/fileName';
 import type { PlaceAccess } from '../../../../core/ports';
 import { normalizeEntryPath } from '../../../../archives/tar/entryStates';
-import { decodeRawName, type TarEntry } from '../../../../archives/tar/tarHeaders';
+import type { TarEntry } from '../../../../archives/tar/tarHeaders';
 import { TarReader } from '../../../../archives/tar/tarReader';
 import type { SourceContent } from '../../changes/model';
 import type { NodeEngine } from '../../cluster/engines';
@@ -61,7 +62,7 @@ export function findKeptFile(root: Root, helpers: HelperContainers, signal: Abor
     const found: string[] = [];
     const onEntry = (entry: TarEntry) => {
       const name = normalizeEntryPath(entry.rawPath);
-      if (entry.type !== 'directory' && root.isKept(name, entry)) found.push(decodeRawName(name));
+      if (entry.type !== 'directory' && root.isKept(name, entry)) found.push(rawToText(name));
     };
     const what = `The tar of ${root.name}`;
     const reader = new TarReader({ entry: onEntry }, { what, allowTrailingZeros: true });

@@ -1,9 +1,12 @@
 import { PassThrough, type Readable } from 'node:stream';
+import { concatRaw, type RawName, textToRaw } from '../../../../core/util/fileName';
 import { asError } from '../../../../core/util/catchErrors';
 import { snapshotErrors } from '../../../../archives/snapshotErrors';
 import type { EntryNames } from '../../../../archives/tar/renamedEntry';
 import type { TarEntry } from '../../../../archives/tar/tarHeaders';
 import { HELPER_MOUNT } from '../../helperContainers/helperContainers';
+
+const RAW_MOUNT = textToRaw(HELPER_MOUNT);
 
 /** Gets a signal, because a request that starts after a failure would wait for its body. */
 export type SendTar = (body: Readable, failed: AbortSignal) => Promise<void>;
@@ -20,8 +23,8 @@ export function namesInHelper(
   entry: TarEntry,
   { path = entry.rawPath, link = entry.rawLink }: EntryNames = {},
 ): EntryNames {
-  const mounted = (name: string) => {
-    if (name === '.' || name.startsWith('./')) return HELPER_MOUNT + name.slice(1);
+  const mounted = (name: RawName) => {
+    if (name === '.' || name.startsWith('./')) return concatRaw(RAW_MOUNT, name.slice(1));
     throw snapshotErrors.badTar({
       message: `${subject} has an entry that does not begin with "./", as those of an engine do.`,
     });

@@ -1,6 +1,5 @@
 import { posix } from 'node:path';
 import { messageOf, throwIfCancelled } from '../../../../core/errors';
-import { pathInPlace } from '../../../../databases/files/dataFiles';
 import { TemporaryServer } from '../../../../databases/load/temporaryServer';
 import { isLog } from '../../../../databases/record';
 import type { DatabaseDump, SwarmManifest } from '../../archive/layout';
@@ -19,6 +18,7 @@ import type { RunState } from '../apply/runState';
 import { TargetFolders } from '../folders/targetFolders';
 import { loadSink, type LoadTarget } from './loadSink';
 import { ownersOf, serverIn } from './serverOnTarget';
+import { hasKeptFiles } from './keptFiles';
 
 type StoredImage = NonNullable<SwarmManifest['images']>[number];
 
@@ -167,9 +167,8 @@ export class DatabaseRun {
     const from = { swarm, helpers, signal: context.signal };
     const found = await new TargetFolders(input, live, from, liveSecrets).find(place);
     const folder = posix.join(found.realPath, mount.path);
-    const data = pathInPlace(database);
     // No safety backup has what the load would delete there.
-    if (database.files.some((name) => found.isKept(posix.join(data, name), { type: 'directory' })))
+    if (hasKeptFiles(database, found.isKept))
       throw new Error(
         `Files in ${folder} are excluded. Remove the pattern from "folders.exclude".`,
       );

@@ -1,14 +1,19 @@
 import { isUtf8 } from 'node:buffer';
 import {
+  EMPTY_NAME,
+  parentName,
+  type RawName,
+  rawToBytes,
+} from '../../../../core/util/fileName';
+import {
   describeEntryDifferences,
   EntryStateReader,
   type EntryState,
 } from '../../../../archives/tar/entryStates';
 import type { VolumeComparison, VolumeDelta } from '../../cluster/preparation';
-import { parentOf } from '../../data/folders/write/deleteEntries';
 
-/** By paths with one character for each byte. The root's is empty. */
-type SavedEntries = ReadonlyMap<string, EntryState>;
+/** The root's path is empty. */
+type SavedEntries = ReadonlyMap<RawName, EntryState>;
 
 /** Beyond these, the volume is emptied and written as a whole. */
 interface Limits {
@@ -41,7 +46,7 @@ export class DeltaFinder implements VolumeComparison {
 class Differences {
   private isGivenUp = false;
   private writtenBytes = 0;
-  private readonly unseen: Set<string>;
+  private readonly unseen: Set<RawName>;
   private readonly delta: VolumeDelta = { written: new Set(), deleted: [] };
   private readonly reader = new EntryStateReader((path, state) => this.add(path, state), {
     what: 'The engine’s tar',
@@ -60,11 +65,11 @@ class Differences {
 
   finish(): VolumeDelta | undefined {
     this.read(() => this.reader.finish());
-    if (this.unseen.has('')) return undefined;
+    if (this.unseen.has(EMPTY_NAME)) return undefined;
     for (const path of this.unseen) this.write(path);
     const { written, deleted } = this.delta;
     // Writing or deleting an entry changes the time of its folder.
-    for (const folder of ['', ...[...written, ...deleted].map(parentOf)]) {
+    for (const folder of [EMPTY_NAME, ...[...written, ...deleted].map(parentName)]) {
       if (this.saved.get(folder)?.type !== 'directory') return undefined;
       written.add(folder);
     }
@@ -80,13 +85,13 @@ class Differences {
     }
   }
 
-  private add(path: string, live: EntryState): void {
+  private add(path: RawName, live: EntryState): void {
     const before = this.saved.get(path);
     this.unseen.delete(path);
     // Writing one name of a file would leave the old bytes under its others.
     if (live.type === 'hardlink' || (before && before.type !== live.type)) this.isGivenUp = true;
     if (before === undefined) {
-      if (this.saved.has(parentOf(path))) this.delete(path);
+      if (this.saved.has(parentName(path))) this.delete(path);
     } else if (describeEntryDifferences(before, live).length > 0) {
       this.write(path);
       // Its space may be needed for a file that comes earlier.
@@ -94,7 +99,7 @@ class Differences {
     }
   }
 
-  private write(path: string): void {
+  private write(path: RawName): void {
     const state = this.saved.get(path);
     this.delta.written.add(path);
     this.writtenBytes += state?.size ?? 0;
@@ -102,10 +107,9 @@ class Differences {
       this.isGivenUp = true;
   }
 
-  private delete(path: string): void {
+  private delete(path: RawName): void {
     const count = this.delta.deleted.push(path);
     // Docker 20.10 does not find another name when it is asked whether that is gone.
-    if (count > this.limits.deletions || !isUtf8(Buffer.from(path, 'latin1')))
-      this.isGivenUp = true;
+    if (count > this.limits.deletions || !isUtf8(rawToBytes(path))) this.isGivenUp = true;
   }
 }

@@ -1,20 +1,23 @@
 import { posix } from 'node:path';
+import {
+  concatRaw,
+  EMPTY_NAME,
+  parentName,
+  type RawName,
+  rawToText,
+  textToRaw,
+} from '../../../../core/util/fileName';
 import { coreErrors } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/model/plan';
 import type { RunContext } from '../../../../core/ports';
 import { snapshotErrors } from '../../../../archives/snapshotErrors';
 import type { EntryNames } from '../../../../archives/tar/renamedEntry';
-import { decodeRawName, type TarEntry } from '../../../../archives/tar/tarHeaders';
+import type { TarEntry } from '../../../../archives/tar/tarHeaders';
 import { plainName } from '../../data/incremental/restore/listContents';
 import type { SparseWriter } from '../../data/sparse/sparseWriters';
 import type { Listing } from '../../cluster/preparation';
-import { createFolder, entryNameOf } from '../../data/folders/write/createParents';
-import {
-  deleteEntries,
-  parentOf,
-  readEntries,
-  type Store,
-} from '../../data/folders/write/deleteEntries';
+import { createFolder } from '../../data/folders/write/createParents';
+import { deleteEntries, readEntries, type Store } from '../../data/folders/write/deleteEntries';
 import { ExistingEntries } from '../../data/folders/write/existingEntries';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
 import type { Selection } from '../contents/placeWriter';
@@ -42,11 +45,11 @@ export class FolderSelection implements Selection {
   readonly replacesKinds = false;
   private readonly existing: ExistingEntries;
   /** The folders that were written. Nothing is written elsewhere, and so nothing through a link. */
-  private readonly folders = new Set<string>();
+  private readonly folders = new Set<RawName>();
   /** Existing entries of another kind than those that were just picked. */
-  private inTheWay: string[] = [];
+  private inTheWay: RawName[] = [];
   /** The sizes of large existing files. */
-  private readonly large = new Map<string, number>();
+  private readonly large = new Map<RawName, number>();
 
   constructor(private readonly task: FolderTask) {
     this.existing = new ExistingEntries(task.root.nested);
@@ -75,8 +78,8 @@ export class FolderSelection implements Selection {
     return `The content of ${this.task.change.id}`;
   }
 
-  private get fileName(): string {
-    return entryNameOf(posix.basename(this.task.target?.realPath ?? ''));
+  private get fileName(): RawName {
+    return textToRaw(posix.basename(this.task.target?.realPath ?? ''));
   }
 
   private get existingType() {
@@ -93,7 +96,7 @@ export class FolderSelection implements Selection {
     const { realPath, folder, machine } = target;
     const parent = posix.dirname(realPath);
     if (this.existingType !== undefined && this.existingType !== folder.Type) {
-      if (this.existing.protects('')) throw this.protectedError('');
+      if (this.existing.protects(EMPTY_NAME)) throw this.protectedError(EMPTY_NAME);
       await deleteEntries(machine.helpers, { folder: parent }, [this.fileName], context);
     }
     const root = folder.Type === 'file' ? parent : realPath;
@@ -123,11 +126,12 @@ export class FolderSelection implements Selection {
 
   pick(entry: TarEntry): boolean | EntryNames {
     const { type } = entry;
-    if (this.task.root.type === 'file') return type === 'file' && { path: `./${this.fileName}` };
+    if (this.task.root.type === 'file')
+      return type === 'file' && { path: concatRaw('./', this.fileName) };
     const name = plainName(entry.rawPath);
     const isFolder = type === 'directory';
     if (this.isLeftAlone(name, entry)) return false;
-    if (name === '' ? !isFolder : !this.folders.has(parentOf(name))) throw this.strayError(entry);
+    if (name === '' ? !isFolder : !this.folders.has(parentName(name))) throw this.strayError(entry);
     if (type === 'hardlink') this.checkHardLink(entry);
     if (this.isOtherKind(name, isFolder)) this.inTheWay.push(name);
     if (isFolder) this.folders.add(name);
@@ -135,7 +139,7 @@ export class FolderSelection implements Selection {
     return true;
   }
 
-  private isLeftAlone(name: string, entry: Pick<TarEntry, 'type'>): boolean {
+  private isLeftAlone(name: RawName, entry: Pick<TarEntry, 'type'>): boolean {
     return this.existing.isKept(name) || this.task.root.isForbidden(name, entry);
   }
 
@@ -148,11 +152,11 @@ export class FolderSelection implements Selection {
           'Exclude both or neither, and restore again.',
       );
     }
-    if (!this.folders.has(parentOf(other))) throw this.strayError(entry);
+    if (!this.folders.has(parentName(other))) throw this.strayError(entry);
   }
 
   /** Notes that an entry is written. */
-  private isOtherKind(name: string, isFolder: boolean): boolean {
+  private isOtherKind(name: RawName, isFolder: boolean): boolean {
     const isOther = this.existing.replace(name, isFolder);
     if (isOther && this.existing.protects(name)) throw this.protectedError(name);
     return isOther;
@@ -162,7 +166,7 @@ export class FolderSelection implements Selection {
   private async makeRoom(): Promise<void> {
     const { listing, root, sparse } = this.task;
     if (listing === undefined) throw new Error(`${this.subject} was not listed.`);
-    const names: string[] = [];
+    const names: RawName[] = [];
     for (const [name, { isFolder, size }] of listing) {
       if (this.isLeftAlone(name, { type: isFolder ? 'directory' : 'file' })) continue;
       const leastBytes = sparse?.sizes.has(size) === true ? 0 : size;
@@ -176,17 +180,17 @@ export class FolderSelection implements Selection {
     ]);
   }
 
-  private async delete(names: readonly string[]): Promise<void> {
+  private async delete(names: readonly RawName[]): Promise<void> {
     const { helpers, root, context } = this.task;
     await deleteEntries(helpers, root.store, names, context);
   }
 
-  private pathOf(name: string): string {
+  private pathOf(name: RawName): string {
     const { target, change } = this.task;
-    return posix.join(target?.path ?? change.id, decodeRawName(name));
+    return posix.join(target?.path ?? change.id, rawToText(name));
   }
 
-  private protectedError(name: string): Error {
+  private protectedError(name: RawName): Error {
     return new Error(
       `${this.pathOf(name)} is a file in the backup, but a folder with excluded or mounted files on the machine. ` +
         'Move the folder away, and restore again.',

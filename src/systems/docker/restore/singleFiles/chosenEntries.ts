@@ -1,5 +1,11 @@
 import { defined } from '../../../../core/util/defined';
-import { pathBytes } from '../../../../core/contents/pathName';
+import {
+  concatRaw,
+  parentFolders,
+  type RawName,
+  type ShownPath,
+  shownToRaw,
+} from '../../../../core/util/fileName';
 import type { RestoreChoices, ChangeResult } from '../../../../core/model/model';
 import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
@@ -15,7 +21,6 @@ import type { VolumeFiles } from './liveFiles';
 import { BLOCKER_CODES } from '../../changes/model';
 import { fileId, FileSelection, type SavedFiles } from './savedFiles';
 import type { Selection } from '../contents/placeWriter';
-import { parentFolders } from '../../objects/folders/folder';
 import { isDeletion } from './fromSafetyBackup';
 
 interface FilesTask {
@@ -26,7 +31,7 @@ interface FilesTask {
   choices: RestoreChoices;
   files: VolumeFiles;
   /** Set if files are replaced. Only then does the safety backup have them. */
-  deleteFiles: ((paths: string[]) => Promise<void>) | undefined;
+  deleteFiles: ((paths: RawName[]) => Promise<void>) | undefined;
 }
 
 /** Selects the chosen entries that differ, and reads them back: a file that still differs counts as failed. */
@@ -93,9 +98,9 @@ export class ChosenEntries implements Selection {
     return first === undefined ? true : { link: this.pathOf(first) };
   }
 
-  /** Returns the path as the engine writes it in a tar, with one character per byte. */
-  private pathOf(id: string): string {
-    return `./${pathBytes(id.slice(this.work.volume.length + 1)).toString('latin1')}`;
+  /** Returns the path as the engine writes it in a tar. */
+  private pathOf(id: ShownPath): RawName {
+    return concatRaw('./', shownToRaw(id.slice(this.work.volume.length + 1)));
   }
 
   /** Plans again. Any change that is still needed means that its restore failed. */
@@ -107,10 +112,10 @@ export class ChosenEntries implements Selection {
       await this.deleteLacking(active.filter(isDeletion));
       const live = await files.readCurrent(
         this.saved,
-        new FileSelection(volume, choices.only).withRelated,
+        new FileSelection(volume, choices.only).rawPaths,
       );
       const written = new Set(active.map(({ id }) => id));
-      const isOfWritten = (log: string) => written.has(fileId(volume, mainFileOf(log), false));
+      const isOfWritten = (log: RawName) => written.has(fileId(volume, mainFileOf(log), false));
       await deleteFiles?.(newerLogs(this.saved, live).filter(isOfWritten));
       const remaining = new Map(
         decideFiles(volume, this.saved, live, choices).map((change) => [change.id, change]),
@@ -151,12 +156,10 @@ export class ChosenEntries implements Selection {
 
   private async deleteLacking(deletions: readonly EngineFileChange[]): Promise<void> {
     const { volume, files, deleteFiles } = this.work;
-    const paths = deletions.map(({ id }) =>
-      pathBytes(id.slice(volume.length + 1)).toString('latin1'),
-    );
-    const isGone = (folder: string) =>
+    const paths = deletions.map(({ id }) => shownToRaw(id.slice(volume.length + 1)));
+    const isGone = (folder: RawName) =>
       paths.includes(folder) || (this.saved.files.get(folder)?.type ?? 'directory') !== 'directory';
-    const existing: string[] = [];
+    const existing: RawName[] = [];
     for (const path of paths) {
       // To delete a path in such a folder, the engine would create it again, or follow the link that has replaced it.
       if (!parentFolders(path).some(isGone) && (await files.exists(path))) existing.push(path);

@@ -1,3 +1,4 @@
+import { parentFolders, type RawName, rawToShown } from '../../../../core/util/fileName';
 import type { ConflictPolicy, RestoreChoices } from '../../../../core/model/model';
 import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import {
@@ -16,14 +17,13 @@ import {
 import type { LiveFile, LiveFiles } from './liveFiles';
 import { cannotRestore, BLOCKER_CODES, decideOverwrite, type Decision } from '../../changes/model';
 import { fileId, type SavedFiles } from './savedFiles';
-import { parentFolders } from '../../objects/folders/folder';
 
 const LOST_TIME_REASON =
   'Its time of change becomes 1 January 1970: Docker can only set times from 1970 to 2262.';
 
 /** The name of a restored or existing file that its other hard links point to. */
 interface FirstName {
-  path: string;
+  path: RawName;
   /** Whether the file is written, and so gets a new inode. */
   isWritten: boolean;
 }
@@ -51,9 +51,9 @@ export function decideFiles(
 class FilePlan {
   readonly changes: EngineFileChange[] = [];
   /** The paths that will not be folders after the restore, with their types. */
-  private readonly nonFolders = new Map<string, string>();
+  private readonly nonFolders = new Map<RawName, string>();
   /** By the path that hard links point to in the backup. */
-  private readonly firstNames = new Map<string, FirstName>();
+  private readonly firstNames = new Map<RawName, FirstName>();
 
   constructor(
     private readonly volume: string,
@@ -64,7 +64,7 @@ class FilePlan {
     for (const [path, state] of saved.files) this.decide(path, state);
   }
 
-  private decide(path: string, entry: EntryState): void {
+  private decide(path: RawName, entry: EntryState): void {
     const { volume, saved, live, choices } = this;
     const isLink = entry.type === 'hardlink';
     const state = isLink
@@ -105,10 +105,10 @@ class FilePlan {
   }
 
   /** Returns a decision if a parent is not a folder, or the entry must not be created. */
-  private findBlocker(path: string, state: EntryState): Decision | undefined {
+  private findBlocker(path: RawName, state: EntryState): Decision | undefined {
     const above = parentFolders(path).find((folder) => this.nonFolders.has(folder));
     if (above !== undefined) {
-      const reason = `"${above}" is ${this.nonFolders.get(above) ?? 'no folder'} now.`;
+      const reason = `"${rawToShown(above)}" is ${this.nonFolders.get(above) ?? 'no folder'} now.`;
       return { action: 'conflict', code: BLOCKER_CODES.otherKind, reason };
     }
     if (!isHardwareDevice(state)) return undefined;
@@ -118,7 +118,7 @@ class FilePlan {
 
   private compare(
     id: string,
-    path: string,
+    path: RawName,
     state: EntryState,
     liveFile: LiveFile | undefined,
     first: FirstName | undefined,
@@ -153,7 +153,7 @@ class FilePlan {
   }
 
   /** Describes what replacing a path would delete. */
-  private deletionText(path: string, liveFile: LiveFile): string {
+  private deletionText(path: RawName, liveFile: LiveFile): string {
     if (liveFile.type !== 'directory') {
       return `There is ${entryTypeText(liveFile.type)} of this name (${bytesText(liveFile.size)}), which`;
     }
@@ -169,7 +169,7 @@ class FilePlan {
   }
 
   /** Returns the first name of a hard-linked file that is not restored, if it exists and matches the backup. */
-  private existingName(path: string): FirstName | undefined {
+  private existingName(path: RawName): FirstName | undefined {
     const state = this.saved.files.get(path) ?? this.saved.origins.get(path);
     const liveFile = this.live.files.get(path);
     if (state === undefined || liveFile === undefined) return undefined;
@@ -182,7 +182,7 @@ class FilePlan {
    * Decides on a hard link whose first name is not restored: it is linked to the existing file, or gets the content.
    */
   private decideOrphanLink(
-    path: string,
+    path: RawName,
     exists: boolean,
   ): Pick<EngineFileChange, 'linkTo' | 'contentOf' | 'reason'> {
     const first = fileId(this.volume, path, false);

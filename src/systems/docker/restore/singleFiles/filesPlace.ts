@@ -12,7 +12,7 @@ import { listText } from '../../../../text/figures';
 import { blockedPlaces } from '../../../../core/model/restoreRecord';
 import { pathsDownTo } from '../../../../core/operations/replace/marks';
 import { MANY_FILES } from '../../../../core/operations/replace/finishChoices';
-import { pathBytes } from '../../../../core/contents/pathName';
+import { parentName, shownToRaw } from '../../../../core/util/fileName';
 import { warning } from '../../../../core/model/planLines';
 import {
   BLOCKER_CODES,
@@ -25,7 +25,6 @@ import type { Definition } from '../../archive/layout';
 import type { FileSelection } from './savedFiles';
 import type { VolumeFiles } from './liveFiles';
 import { blockedByUsers, withStops } from '../../compose/projects/stops';
-import { parentOf } from '../../data/folders/write/deleteEntries';
 import { placeIdOf } from '../../changes/placeIds';
 
 /** The plan for the chosen files of one volume or folder. */
@@ -173,11 +172,9 @@ export async function lookAtNewFiles(
 ): ReturnType<PlaceAccess['look']> {
   const created = changes.filter(({ action }) => action === 'create');
   const paths = new Set(
-    created.map(({ id }) =>
-      pathBytes(id.slice(volume.length + 1).replace(/\/$/, '')).toString('latin1'),
-    ),
+    created.map(({ id }) => shownToRaw(id.slice(volume.length + 1).replace(/\/$/, ''))),
   );
   for (const path of paths)
-    if (!paths.has(parentOf(path)) && (await files.exists(path))) return 'hasData';
+    if (!paths.has(parentName(path)) && (await files.exists(path))) return 'hasData';
   return 'missing';
 }

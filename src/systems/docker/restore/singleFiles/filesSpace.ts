@@ -1,3 +1,4 @@
+import type { RawName } from '../../../../core/util/fileName';
 import { throwIfCancelled } from '../../../../core/errors';
 import type { Space, Unknown } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
@@ -28,7 +29,7 @@ export async function measureFiles(
   { disks, sparse, signal }: { disks: Disks; sparse: SparseWriters; signal: AbortSignal },
 ): Promise<Space | Unknown> {
   const active = new Map(changes.filter(isActiveChange).map((change) => [change.id, change]));
-  const origins = new Set<string>();
+  const origins = new Set<RawName>();
   const written = [...saved.files].flatMap(([path, entry]) => {
     const change = active.get(fileId(id, path, entry.type === 'directory'));
     if (change === undefined) return [];
@@ -46,7 +47,7 @@ export async function measureFiles(
   if ('because' in disk) return disk;
 
   /** The engine deletes each file before it writes it. */
-  const spaceWith = (freed: ReadonlyMap<string, number>): Space => {
+  const spaceWith = (freed: ReadonlyMap<RawName, number>): Space => {
     let now = 0;
     let growth = 0;
     for (const { path, size, savedBytes = 0 } of written) {

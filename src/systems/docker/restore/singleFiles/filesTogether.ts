@@ -1,9 +1,9 @@
+import { type RawName, rawToText, type TextName } from '../../../../core/util/fileName';
 import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import type { RestoreChoices } from '../../../../core/model/model';
 import { conflictPolicyOf, isActiveChange } from '../../../../core/model/restoreChoices';
 import { listText } from '../../../../text/figures';
 import { mainFileOf, relatedFiles } from '../../../../core/operations/replace/relatedFiles';
-import { decodeRawName } from '../../../../archives/tar/tarHeaders';
 import { BLOCKER_CODES, type Decision, cannotRestore, decideOverwrite } from '../../changes/model';
 import type { LiveFiles } from './liveFiles';
 import { type SavedFiles, fileId } from './savedFiles';
@@ -20,7 +20,7 @@ interface Compared {
 }
 
 /** Lists the logs that exist now, but that the backup lacks for their database. */
-export function newerLogs(saved: SavedFiles, live: LiveFiles): string[] {
+export function newerLogs(saved: SavedFiles, live: LiveFiles): RawName[] {
   return [...live.files].flatMap(([path, { type }]) =>
     type === 'file' && !saved.files.has(path) && saved.files.get(mainFileOf(path))?.type === 'file'
       ? path
@@ -44,7 +44,7 @@ export function withRelatedFiles(
     if (deleted.length === 0 && group.every(({ action, chosen }) => chosen && action === 'create'))
       continue;
     const policy = conflictPolicyOf(choices, mainId, policiesOf(mainId));
-    const isExcluded = (log: string) =>
+    const isExcluded = (log: RawName) =>
       target?.isExcluded || target?.isKept(log, { type: 'file', device: '' });
     const isBlocked =
       deleted.some(isExcluded) ||
@@ -52,7 +52,7 @@ export function withRelatedFiles(
     const isKept = policy !== 'replace' || group.some(({ action }) => action === 'conflict');
     for (const { destructive: _, differences = ['log'], ...change } of group) {
       if (change.action === 'cannot') continue;
-      const names = change.id === mainId ? deleted.map(decodeRawName) : [];
+      const names = change.id === mainId ? deleted.map(rawToText) : [];
       const decision = isBlocked
         ? BLOCKED
         : isKept
@@ -75,7 +75,7 @@ const KEPT: Decision = {
   reason: `${TOGETHER} They stay, unless you choose "replace" for all.`,
 };
 
-function replacedText(deleted: readonly string[]): string {
+function replacedText(deleted: readonly TextName[]): string {
   return deleted.length === 0
     ? TOGETHER
     : `${TOGETHER} Deleted, because the backup lacks them: ${listText(deleted)}.`;

@@ -2,7 +2,7 @@
  * The safety backup of a restore of single files has only the paths that the restore has written: `files` in its
  * manifest. A path that is listed there, but is not stored, did not exist. So going back deletes it.
  */
-import { pathBytes } from '../../../../core/contents/pathName';
+import { parentFolders, type RawName, shownToRaw } from '../../../../core/util/fileName';
 import type { ItemSelector, RestoreChoices } from '../../../../core/model/model';
 import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import {
@@ -21,7 +21,6 @@ import {
 } from '../../changes/model';
 import { placeIdOf } from '../../changes/placeIds';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
-import { parentFolders } from '../../objects/folders/folder';
 import { policiesOf } from './decideFiles';
 import type { LiveFiles } from './liveFiles';
 import { fileId, type FileSelection, type SavedFiles } from './savedFiles';
@@ -55,25 +54,23 @@ export function withSavedFiles(
 /**
  * Lists the paths that did not exist, as far as they are selected by their own names. A selected folder deletes nothing.
  * Nor does a name with a final slash, because a file of that name would not have been read.
- *
- * @returns paths with one character for each byte
  */
 export function lackingPaths(
   { manifest: { files = [] } }: RestoreSource,
   { id, selection, saved }: { id: string; selection: FileSelection; saved: SavedFiles },
-): string[] {
+): RawName[] {
   return files
     .filter((file) => file.startsWith(`${id}/`))
     .map((file) => file.slice(id.length + 1).replace(/\/$/, ''))
     .filter((path) => path !== '' && selection.paths.get(path) === false)
-    .map((path) => pathBytes(path).toString('latin1'))
+    .map(shownToRaw)
     .filter((path) => !saved.files.has(path));
 }
 
 interface Lacking {
   /** The volume or folder in the backup. */
   definition: Definition;
-  lacking: readonly string[];
+  lacking: readonly RawName[];
   live: LiveFiles;
   target: TargetFolder | undefined;
 }
@@ -87,21 +84,21 @@ export function decideDeletions(
   const place = placeIdOf(definition, undefined, planning);
   const marks = (cluster.records ?? []).flatMap((record) => record.marks);
   const marked = new Set(marks.flatMap(({ id, paths = [] }) => (id === place ? paths : [])));
-  const idOf = (path: string) => fileId(definition.id, path, false);
-  const isReplaced = (path: string) =>
+  const idOf = (path: RawName) => fileId(definition.id, path, false);
+  const isReplaced = (path: RawName) =>
     choices.except?.includes(idOf(path)) !== true &&
     conflictPolicyOf(choices, idOf(path), policiesOf(idOf(path))) === 'replace';
-  const isKept = (path: string) => {
+  const isKept = (path: RawName) => {
     const now = live.files.get(path);
     return now !== undefined && (target?.isExcluded === true || target?.isKept(path, now) === true);
   };
-  const isFile = (path: string) => ![undefined, 'directory'].includes(live.files.get(path)?.type);
+  const isFile = (path: RawName) => ![undefined, 'directory'].includes(live.files.get(path)?.type);
   const deletedFiles = lacking.filter((path) => isFile(path) && isReplaced(path) && !isKept(path));
-  const hasOtherFiles = (folder: string) => {
+  const hasOtherFiles = (folder: RawName) => {
     const deleted = deletedFiles.filter((path) => parentFolders(path).includes(folder));
     return live.filesBelow(folder) > deleted.length;
   };
-  const decide = (path: string): Decision | undefined => {
+  const decide = (path: RawName): Decision | undefined => {
     // A mark ends only with a change of its path.
     if (!live.files.has(path))
       return marked.has(idOf(path).slice(definition.id.length))

@@ -1,9 +1,9 @@
+import { parentName, type RawName } from '../../../../core/util/fileName';
 import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import { BLOCKER_CODES, cannotRestore } from '../../changes/model';
 import type { LiveFiles } from './liveFiles';
 import { fileId, type SavedFiles } from './savedFiles';
-import { parentOf } from '../../data/folders/write/deleteEntries';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
 
 interface GuardedFolder {
@@ -24,14 +24,15 @@ export function guardFiles(
   const deletedFiles = [...live.files]
     .filter(([name, { type }]) => type !== 'directory' && deletedIds.has(fileId(id, name, false)))
     .map(([name]) => name);
-  const hasOtherFiles = (folder: string) =>
+  const hasOtherFiles = (folder: RawName) =>
     (live.inFolders.get(folder)?.files ?? 0) >
     deletedFiles.filter((name) => name.startsWith(`${folder}/`)).length;
   const reasons = new Map<string, string>();
   for (const [name, state] of saved.files) {
     const file = fileId(id, name, state.type === 'directory');
     const now = live.files.get(name);
-    const isStray = parentOf(name) !== '' && saved.files.get(parentOf(name))?.type !== 'directory';
+    const isStray =
+      parentName(name) !== '' && saved.files.get(parentName(name))?.type !== 'directory';
     if (isStray || target.isForbidden(name, state)) {
       reasons.set(file, 'A restore never writes to this path.');
     } else if (now !== undefined && (target.isExcluded === true || target.isKept(name, now))) {

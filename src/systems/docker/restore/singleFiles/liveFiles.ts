@@ -1,5 +1,15 @@
 import * as z from 'zod';
-import { pathBytes } from '../../../../core/contents/pathName';
+import {
+  childName,
+  concatRaw,
+  EMPTY_NAME,
+  parentFolders,
+  parentName,
+  type RawName,
+  rawToText,
+  rawToUrl,
+  textToRaw,
+} from '../../../../core/util/fileName';
 import { hasCode, throwIfCancelled } from '../../../../core/errors';
 import { fixedPauses, retry } from '../../../../core/util/retry';
 import { mainFileOf } from '../../../../core/operations/replace/relatedFiles';
@@ -11,7 +21,6 @@ import { EntryStateReader, type EntryState } from '../../../../archives/tar/entr
 import type { TarEntry } from '../../../../archives/tar/tarHeaders';
 import { costOf, folderBudgets, foldersAbove } from '../../data/folderBudgets';
 import type { SavedFiles } from './savedFiles';
-import { parentFolders } from '../../objects/folders/folder';
 
 /** The current state of a file. */
 export interface LiveFile extends EntryState {
@@ -21,11 +30,11 @@ export interface LiveFile extends EntryState {
 
 /** The current state of the chosen paths of a volume. */
 export interface LiveFiles {
-  files: ReadonlyMap<string, LiveFile>;
+  files: ReadonlyMap<RawName, LiveFile>;
   /** The size of each folder at a path where the backup has a non-folder. */
-  inFolders: ReadonlyMap<string, { files: number; bytes: number }>;
+  inFolders: ReadonlyMap<RawName, { files: number; bytes: number }>;
   /** Counts the files in a folder that the backup lacks. */
-  filesBelow(folder: string): number;
+  filesBelow(folder: RawName): number;
 }
 
 const statSchema = z.looseObject({ mode: z.number(), size: z.number() });
@@ -37,24 +46,33 @@ const MAX_ATTEMPTS = 3;
 
 /** The state of a path above the chosen ones, of which only the type matters. */
 function inspected(type: EntryState['type'], size: number): LiveFile {
-  const rest = { mode: 0, uid: 0, gid: 0, sum: '', time: 0, link: '', device: '', attributes: '' };
+  const rest = {
+    mode: 0,
+    uid: 0,
+    gid: 0,
+    sum: '',
+    time: 0,
+    link: EMPTY_NAME,
+    device: '',
+    attributes: '',
+  };
   return { type, size, ...rest, inode: undefined };
 }
 
 interface ReadOptions {
   /** A parent folder to read instead of the path itself. */
-  folder?: string;
+  folder?: RawName;
   /** Limits the read to some entries. It throws to end the transfer. */
-  includes?: (path: string, entry: TarEntry) => boolean;
+  includes?: (path: RawName, entry: TarEntry) => boolean;
 }
 
 /** The files of one volume, reached through a container that is never started. */
 export class VolumeFiles {
-  private readonly files = new Map<string, LiveFile>();
-  private readonly inFolders = new Map<string, { files: number; bytes: number }>();
-  private readonly missingFolders = new Set<string>();
+  private readonly files = new Map<RawName, LiveFile>();
+  private readonly inFolders = new Map<RawName, { files: number; bytes: number }>();
+  private readonly missingFolders = new Set<RawName>();
   /** By the paths that the backup lacks. */
-  private fileCounts = new Map<string, number>();
+  private fileCounts = new Map<RawName, number>();
 
   constructor(
     private readonly engine: DockerEngine,
@@ -71,8 +89,8 @@ export class VolumeFiles {
    */
   async readCurrent(
     { files, origins }: SavedFiles,
-    chosen: Iterable<string>,
-    lacking: readonly string[] = [],
+    chosen: readonly RawName[],
+    lacking: readonly RawName[] = [],
   ): Promise<LiveFiles> {
     this.fileCounts = new Map(lacking.map((path) => [path, 0]));
     this.files.clear();
@@ -80,11 +98,11 @@ export class VolumeFiles {
     this.missingFolders.clear();
     const first = origins.size > MAX_LINK_TARGETS ? [] : [...origins];
     const saved = new Map([...first, ...files]);
-    const wanted = [...chosen].map((path) => pathBytes(path).toString('latin1'));
-    const roots = [...new Set([...wanted, ...first.map(([path]) => path)])].sort();
+    const roots = [...new Set([...chosen, ...first.map(([path]) => path)])].sort();
     const rootSet = new Set(roots);
-    const isCovered = (path: string) =>
-      (path !== '' && rootSet.has('')) || parentFolders(path).some((folder) => rootSet.has(folder));
+    const isCovered = (path: RawName) =>
+      (path !== '' && rootSet.has(EMPTY_NAME)) ||
+      parentFolders(path).some((folder) => rootSet.has(folder));
     const unread = new Set(roots.filter((path) => !isCovered(path)));
     const budgets = folderBudgets(unread);
     for (const root of unread) {
@@ -101,24 +119,24 @@ export class VolumeFiles {
       if (unread.delete(root)) await this.readAll(root, saved);
     }
     const { fileCounts } = this;
-    const filesBelow = (folder: string) => fileCounts.get(folder) ?? 0;
+    const filesBelow = (folder: RawName) => fileCounts.get(folder) ?? 0;
     return { files: this.files, inFolders: this.inFolders, filesBelow };
   }
 
-  async exists(path: string): Promise<boolean> {
+  async exists(path: RawName): Promise<boolean> {
     const reply = await this.open(path);
     reply?.body.destroy();
     return reply !== undefined;
   }
 
-  private async isFolder(path: string): Promise<boolean> {
+  private async isFolder(path: RawName): Promise<boolean> {
     if (!this.files.has(path) && !this.missingFolders.has(path)) await this.statFolder(path);
     if (!this.files.has(path)) this.missingFolders.add(path);
     return this.files.get(path)?.type === 'directory';
   }
 
   /** Reads the type of the entry at a folder's path, without its contents. */
-  private async statFolder(path: string): Promise<void> {
+  private async statFolder(path: RawName): Promise<void> {
     const reply = await this.open(path);
     if (reply === undefined) return;
     reply.body.destroy();
@@ -132,18 +150,18 @@ export class VolumeFiles {
 
   /** Reads the unread paths below a folder with one request, and takes those that it has settled out of `unread`. */
   private async readTogether(
-    folder: string,
-    { unread, budget }: { unread: Set<string>; budget: number },
-    saved: ReadonlyMap<string, EntryState>,
+    folder: RawName,
+    { unread, budget }: { unread: Set<RawName>; budget: number },
+    saved: ReadonlyMap<RawName, EntryState>,
   ): Promise<void> {
     const roots = new Set(
       [...unread].filter((path) => folder === '' || path.startsWith(`${folder}/`)),
     );
     const above = new Set([...roots].flatMap(parentFolders));
-    const nonFolders: string[] = [];
+    const nonFolders: RawName[] = [];
     const countsBefore = new Map(this.fileCounts);
     let left = budget;
-    const includes = (path: string, entry: TarEntry) => {
+    const includes = (path: RawName, entry: TarEntry) => {
       if (roots.has(path)) return true;
       // What is in a chosen folder counts too, because it is read again if this request is given up.
       left -= costOf(entry);
@@ -152,7 +170,7 @@ export class VolumeFiles {
       else if (above.has(path)) this.files.set(path, inspected('directory', 0));
       return parentFolders(path).some((one) => roots.has(one));
     };
-    let unresolvedLinks: string[];
+    let unresolvedLinks: RawName[];
     try {
       unresolvedLinks = await this.read(folder, saved, { includes });
     } catch {
@@ -168,7 +186,7 @@ export class VolumeFiles {
     for (const path of nonFolders) await this.statFolder(path);
   }
 
-  private async readAll(root: string, saved: ReadonlyMap<string, EntryState>): Promise<void> {
+  private async readAll(root: RawName, saved: ReadonlyMap<RawName, EntryState>): Promise<void> {
     const read = async () => {
       const unresolvedLinks = await this.read(root, saved);
       // These links point to files outside the backup or the folder. Requested alone, each is returned as a file.
@@ -180,22 +198,22 @@ export class VolumeFiles {
 
   /** @returns the hard links whose targets were not recorded */
   private async read(
-    root: string,
-    saved: ReadonlyMap<string, EntryState>,
+    root: RawName,
+    saved: ReadonlyMap<RawName, EntryState>,
     { folder, includes }: ReadOptions = {},
-  ): Promise<string[]> {
-    const reply = await this.open(folder === undefined ? root : `${folder}/.`);
+  ): Promise<RawName[]> {
+    const reply = await this.open(folder === undefined ? root : concatRaw(folder, '/.'));
     if (reply === undefined) return [];
     const { body } = reply;
     const seen = { entries: 0 };
-    const links: [string, EntryState][] = [];
-    let blockingFolder: string | undefined;
-    const toVolumePath = (path: string) => {
-      if (folder !== undefined) return folder === '' ? path : `${folder}/${path}`;
+    const links: [RawName, EntryState][] = [];
+    let blockingFolder: RawName | undefined;
+    const toVolumePath = (path: RawName) => {
+      if (folder !== undefined) return childName(folder, path);
       // The engine prefixes all names with the last segment of the requested path.
       const slash = path.indexOf('/');
-      const rest = slash < 0 ? '' : path.slice(slash + 1);
-      return root === '' || rest === '' ? root + rest : `${root}/${rest}`;
+      const rest = slash < 0 ? EMPTY_NAME : path.slice(slash + 1);
+      return rest === '' ? root : childName(root, rest);
     };
     const states = new EntryStateReader(
       (name, state) => {
@@ -205,7 +223,7 @@ export class VolumeFiles {
         else this.files.set(path, { ...state, inode: `${root}\0${path}` });
       },
       {
-        what: `The folder /${root} of the volume`,
+        what: `The folder /${rawToText(root)} of the volume`,
         isWanted: (name, entry) => {
           const { type, size } = entry;
           const path = toVolumePath(name);
@@ -237,9 +255,9 @@ export class VolumeFiles {
     // Engine 20.10 can't find names that are not UTF-8, and returns an empty tar.
     if (seen.entries === 0 && folder === undefined) {
       if (includes) throw new Error('The engine did not find the folder.');
-      return this.read(root, saved, { folder: parentFolders(root)[0] ?? '' });
+      return this.read(root, saved, { folder: parentName(root) });
     }
-    const unresolvedLinks: string[] = [];
+    const unresolvedLinks: RawName[] = [];
     for (const [path, { link }] of links) {
       const first = this.files.get(link);
       if (first === undefined) unresolvedLinks.push(path);
@@ -248,7 +266,7 @@ export class VolumeFiles {
     return unresolvedLinks;
   }
 
-  private countInLackingFolders(file: string): void {
+  private countInLackingFolders(file: RawName): void {
     const { fileCounts } = this;
     if (fileCounts.size === 0) return;
     for (const folder of parentFolders(file)) {
@@ -258,15 +276,12 @@ export class VolumeFiles {
   }
 
   /** Requests a path's tar. Returns undefined if the path does not exist. */
-  private async open(path: string): Promise<HttpReply | undefined> {
-    const full = `/${HELPER_MOUNT}/${path}`.replace(/\/+/g, '/').replace(/\/$/, '');
-    // Escape byte by byte, because not every name is UTF-8.
-    const escaped = full.replace(
-      /[^\w./-]/g,
-      (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`,
-    );
+  private async open(path: RawName): Promise<HttpReply | undefined> {
+    const full = concatRaw(textToRaw(`/${HELPER_MOUNT}/`), path)
+      .replace(/\/+/g, '/')
+      .replace(/\/$/, '');
     const request = { purpose: 'look at files of a volume', signal: this.signal };
-    const url = `/containers/${this.container}/archive?path=${escaped}`;
+    const url = `/containers/${this.container}/archive?path=${rawToUrl(full)}`;
     return unlessNotFound(this.engine.stream(url, request));
   }
 }

@@ -7,7 +7,7 @@ import { info } from '../../../../core/model/planLines';
 import type { ItemisedPlan, ItemisedRequest, RunContext, PlaceWrite } from '../../../../core/ports';
 import { isActiveChange, selectorOfId } from '../../../../core/model/restoreChoices';
 import { databaseFolderLines } from '../../../../core/operations/replace/relatedFiles';
-import { pathBytes } from '../../../../core/contents/pathName';
+import { type RawName, type ShownPath, shownToRaw } from '../../../../core/util/fileName';
 import { defined } from '../../../../core/util/defined';
 import { truncatedListText } from '../../../../text/figures';
 import { cancelledAfter } from '../../../shared/objects/outcomes';
@@ -98,7 +98,7 @@ export async function planFiles(
       context.progress({ phase: `Comparing the files of ${id}` });
       try {
         const { files, target, definition, on, store } = await volumes.open(id);
-        const live = await files.readCurrent(saved, selection.withRelated, lacking);
+        const live = await files.readCurrent(saved, selection.rawPaths, lacking);
         const deletions = decideDeletions({ definition, lacking, live, target }, volumes.planning);
         const excluded = excludedIn(source.manifest, source.contents.get(id)?.folder);
         const guarded = target ?? (excluded && volumeRoot(on, definition.name, excluded));
@@ -107,8 +107,7 @@ export async function planFiles(
         const decided = [...guard(decideFiles(id, saved, live, choices)), ...deletions];
         const together = withRelatedFiles(decided, { id, saved, live, choices, target });
         const own = planFilesPlace(together, definition, selection, volumes.planning);
-        const exists = (path: string) =>
-          files.exists(pathBytes(path).toString('latin1')).catch(() => false);
+        const exists = (path: ShownPath) => files.exists(shownToRaw(path)).catch(() => false);
         if (own.place) {
           items.push(
             ...lostAttributeLines([{ id, content: source.contents.get(id), on }], choices),
@@ -224,7 +223,7 @@ export async function applyFiles(
           });
           writes.set(write, active);
           const deleteFiles = replacesFiles(active)
-            ? (paths: string[]) => deleteEntries(helpers, store, paths, context)
+            ? (paths: RawName[]) => deleteEntries(helpers, store, paths, context)
             : undefined;
           const task = { volume: id, changes: volumeChanges, choices, files, deleteFiles };
           const selection = new ChosenEntries(task, report);

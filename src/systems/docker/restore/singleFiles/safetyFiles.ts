@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { pathBytes } from '../../../../core/contents/pathName';
+import { shownToBytes, shownToRaw } from '../../../../core/util/fileName';
 import type { EngineFileChange } from '../../../../core/model/changeTypes';
 import { isActiveChange } from '../../../../core/model/restoreChoices';
 import type { Place } from '../../../../core/ports';
@@ -56,7 +56,7 @@ export function withOwnSafetyFiles(
 function writtenFiles({ changes, place, live, contentId }: ComparedPlace) {
   return changes.filter(isActiveChange).map(({ id }) => {
     const path = id.slice(contentId.length + 1);
-    const name = pathBytes(path.replace(/\/$/, '')).toString('latin1');
+    const name = shownToRaw(path.replace(/\/$/, ''));
     const liveBytes = (live.inFolders.get(name)?.bytes ?? 0) + (live.files.get(name)?.size ?? 0);
     return { id: `${place?.id ?? ''}/${path}`, liveBytes };
   });
@@ -70,7 +70,7 @@ function canBeSavedInPart(compared: ComparedPlace): boolean {
     [...saved.files.values()].some(({ type }) => type === 'hardlink') ||
     new Set(live.files.values()).size < live.files.size;
   // Docker 20.10 does not find such a name when it is asked for it.
-  const hasOtherEncoding = [...ids].some((id) => !isUtf8(pathBytes(id)));
+  const hasOtherEncoding = [...ids].some((id) => !isUtf8(shownToBytes(id)));
   // Going back has to end the mark, which may name a whole folder.
   const hasAllMarked = place?.paths?.every((path) => ids.has(place.id + path)) === true;
   return !hasHardLinks && !hasOtherEncoding && hasAllMarked;

@@ -1,4 +1,10 @@
-import { pathBytes, pathName } from '../../../../core/contents/pathName';
+import {
+  parentFolders,
+  type RawName,
+  rawToShown,
+  type ShownPath,
+  shownToRaw,
+} from '../../../../core/util/fileName';
 import type { ItemSelector } from '../../../../core/model/model';
 import { relatedFiles } from '../../../../core/operations/replace/relatedFiles';
 import type { EntryState } from '../../../../archives/tar/entryStates';
@@ -6,28 +12,27 @@ import { type WantedEntries, readSavedEntries } from '../../changes/savedEntries
 import type { EntrySelection } from '../../data/entryListings';
 import type { KeptSelections } from '../../data/keptSelections';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
-import { parentFolders } from '../../objects/folders/folder';
 
-/** The chosen files of one volume, as stored in the backup. Paths have one character per byte. */
+/** The chosen files of one volume, as stored in the backup. */
 export interface SavedFiles {
   /** Chosen files and folders, and the folders above them, in the order of the tar. */
-  files: Map<string, EntryState>;
+  files: Map<RawName, EntryState>;
   /** Files that were not chosen, but that chosen hard links point to. */
-  origins: Map<string, EntryState>;
+  origins: Map<RawName, EntryState>;
 }
 
 /** Returns the ID of a file or folder in a volume: its path as `ls` prints it. */
-export function fileId(volume: string, path: string, isFolder: boolean): string {
-  return `${volume}/${pathName(Buffer.from(path, 'latin1'))}${isFolder && path !== '' ? '/' : ''}`;
+export function fileId(volume: string, path: RawName, isFolder: boolean): ShownPath {
+  return `${volume}/${rawToShown(path)}${isFolder && path !== '' ? '/' : ''}`;
 }
 
 /** Which files of a volume are chosen by their paths. */
 export class FileSelection implements EntrySelection {
   /** The paths without a trailing slash. The value is true if the path matches only a folder. */
-  readonly paths = new Map<string, boolean>();
-  private readonly above = new Set<string>();
+  readonly paths = new Map<ShownPath, boolean>();
+  private readonly above = new Set<ShownPath>();
   /** The names that belong with a chosen one, if they are files. */
-  private readonly related = new Set<string>();
+  private readonly related = new Set<ShownPath>();
 
   /** @param volume the volume's ID */
   constructor(volume: string, only: readonly ItemSelector[] = []) {
@@ -39,8 +44,7 @@ export class FileSelection implements EntrySelection {
       this.paths.set(plain, path.endsWith('/') && this.paths.get(plain) !== false);
       for (const folder of parentFolders(plain)) this.above.add(folder);
       if (path !== '' && path === plain)
-        for (const one of relatedFiles(pathBytes(path).toString('latin1')))
-          this.related.add(pathName(Buffer.from(one, 'latin1')));
+        for (const related of relatedFiles(shownToRaw(path))) this.related.add(rawToShown(related));
     }
   }
 
@@ -48,18 +52,17 @@ export class FileSelection implements EntrySelection {
     return JSON.stringify([...this.paths]);
   }
 
-  get withRelated(): string[] {
+  get withRelated(): ShownPath[] {
     return [...new Set([...this.paths.keys(), ...this.related])];
   }
 
-  /** With one character for each byte. */
-  get rawPaths(): string[] {
-    return this.withRelated.map((path) => pathBytes(path).toString('latin1'));
+  get rawPaths(): RawName[] {
+    return this.withRelated.map(shownToRaw);
   }
 
   /** Whether an entry is chosen, or is a folder above a chosen one. */
-  has(raw: string, isFolder: boolean): boolean {
-    const path = pathName(Buffer.from(raw, 'latin1'));
+  has(raw: RawName, isFolder: boolean): boolean {
+    const path = rawToShown(raw);
     if (this.paths.has('') || (!isFolder && this.related.has(path))) return true;
     const isFolderOnly = this.paths.get(path);
     if (isFolderOnly === false || (isFolder && (isFolderOnly === true || this.above.has(path))))
@@ -85,7 +88,7 @@ export async function readSavedFiles(
   for (const id of volumes) {
     const selection = new FileSelection(id, only);
     if (selection.paths.size === 0) continue;
-    const files = new Map<string, EntryState>();
+    const files = new Map<RawName, EntryState>();
     saved.set(id, { files, origins: new Map() });
     chosen.set(id, {
       selection,
@@ -110,7 +113,7 @@ export async function readSavedFiles(
   return saved;
 }
 
-function missingOrigins(files: ReadonlyMap<string, EntryState>): Set<string> {
+function missingOrigins(files: ReadonlyMap<RawName, EntryState>): Set<RawName> {
   const links = [...files.values()].filter(({ type }) => type === 'hardlink');
   return new Set(links.map(({ link }) => link).filter((path) => !files.has(path)));
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { RawName } from '../../../../core/util/fileName';
 import { throwIfCancelled } from '../../../../core/errors';
 import { DATA_ROOT, type HelperShell, type Unknown } from '../../../../core/ports';
 import {
@@ -38,7 +39,7 @@ export interface Usage {
   inodes: number;
 }
 
-type IsDeleted = (name: string, isFolder: boolean) => boolean;
+type IsDeleted = (name: RawName, isFolder: boolean) => boolean;
 
 /** Measures existing volumes and folders. An engine reports no free space, so this machine or restic's image has to. */
 export class Disks {
@@ -85,17 +86,17 @@ export class Disks {
    * Returns the space that deleting each file frees, in this order. That is less than its size if it has holes, and
    * nothing while it has another name. Where the disk can't be seen, the sizes are returned.
    *
-   * @param sizes of existing files, by relative names with one character for each byte
+   * @param sizes of existing files, by relative names
    */
   async freedByEach(
     on: NodeEngine,
     store: Store,
-    sizes: ReadonlyMap<string, number>,
-  ): Promise<ReadonlyMap<string, number>> {
+    sizes: ReadonlyMap<RawName, number>,
+  ): Promise<ReadonlyMap<RawName, number>> {
     const names = [...sizes.keys()];
     if (names.length === 0) return sizes;
     const measure = async (entries: AsyncIterable<UsedEntry>) => {
-      const found = new Map<string, UsedEntry>();
+      const found = new Map<RawName, UsedEntry>();
       for await (const entry of entries) if (sizes.has(entry.name)) found.set(entry.name, entry);
       const isLastName = lastNameTest();
       return new Map(
@@ -152,7 +153,7 @@ export class Disks {
     return shared.use(work);
   }
 
-  private async *listInHelper(shell: HelperShell, include?: string[]): AsyncGenerator<UsedEntry> {
+  private async *listInHelper(shell: HelperShell, include?: RawName[]): AsyncGenerator<UsedEntry> {
     for await (const one of listLive(shell, { path: DATA_ROOT, include }, true, this.signal))
       if (one.name !== '' && one.mount === undefined)
         yield { ...one, isFolder: one.type === 'directory' };

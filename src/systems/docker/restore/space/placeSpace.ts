@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { type RawName, textToRaw } from '../../../../core/util/fileName';
 import { throwIfCancelled } from '../../../../core/errors';
 import { shortagesOf } from '../../../../core/operations/replace/shortages';
 import type { PlanLine } from '../../../../core/model/plan';
@@ -17,7 +18,6 @@ import { linkKeyOf } from '../../data/incremental/restore/dataItem';
 import { listContents } from '../../data/incremental/restore/listContents';
 import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
-import { entryNameOf } from '../../data/folders/write/createParents';
 import type { Store } from '../../data/folders/write/deleteEntries';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
 import type { SparseWriters } from '../../data/sparse/sparseWriters';
@@ -221,13 +221,13 @@ class TarSize {
   bytes = 0;
   inodes = 0;
   /** The paths of other objects that the content lacks, and that therefore stay. */
-  readonly foreign: Set<string>;
+  readonly foreign: Set<RawName>;
 
   constructor({ target }: Written) {
     this.foreign = new Set(target?.nested);
   }
 
-  add(name: string, { isFolder, size, isHardLink }: ListedEntry): void {
+  add(name: RawName, { isFolder, size, isHardLink }: ListedEntry): void {
     if (name !== '' && isHardLink !== true) this.inodes++;
     this.bytes += isFolder && name !== '' ? BLOCK_BYTES : inBlocks(size);
     this.foreign.delete(name);
@@ -278,11 +278,11 @@ async function freedBy(
   if (existing === undefined) {
     if (target?.status.state !== 'exists') return nothing;
     const { dir: folder, base } = posix.parse(target.realPath);
-    const name = entryNameOf(base);
+    const name = textToRaw(base);
     const sizes = await disks.freedByEach(on, { folder }, new Map([[name, target.status.size]]));
     return { bytes: inBlocks(sizes.get(name) ?? 0), inodes: 1 };
   }
-  const isDeleted = (name: string, isFolder: boolean) =>
+  const isDeleted = (name: RawName, isFolder: boolean) =>
     !existing.isKept(name, { type: isFolder ? 'directory' : 'file' }) &&
     ![...foreign].some((one) => isWithin(name, one));
   return disks.freedIn(on, existing.store, isDeleted);

@@ -1,4 +1,4 @@
-import { pathName } from '../../../../core/contents/pathName';
+import { textToShown } from '../../../../core/util/fileName';
 import type { Contents, ContentsObject } from '../../../../core/ports';
 import {
   buildCreateRequest,
@@ -86,7 +86,7 @@ export function definitionOf(object: ContentsObject): Definition {
   return definition;
 }
 
-export const pathOf = (id: string): string => pathName(Buffer.from(id));
+export const pathOf = (id: string): string => textToShown(id);
 export const configPath = (name: string): string => pathOf(`config/${name}`);
 
 /** Returns the engine's ID of an object. */

@@ -1,3 +1,4 @@
+import { type RawName, rawToText, textToRaw } from '../../../../core/util/fileName';
 import { toErrorInfo } from '../../../../core/errors';
 import type { DataContent } from '../../../../core/model/incrementalData';
 import type { RestoreChoices } from '../../../../core/model/model';
@@ -42,7 +43,7 @@ export interface Fill extends ClaimName {
   /** As in `StoredVolume`. */
   excluded?: string[] | undefined;
   /** As `UnpackRequest.include`. */
-  paths?: string[] | undefined;
+  paths?: RawName[] | undefined;
   /** As in `Place`. It stays so if an interrupted restore has bound the claim. */
   isUnseen?: boolean;
   /** As in `HelperRequest`. */
@@ -90,14 +91,14 @@ export function unpackRequest(
   verb: string,
 ): UnpackRequest {
   const { id, repository, snapshot, time } = content;
-  const unread = content.unread?.map((name) => Buffer.from(name).toString('latin1'));
+  const unread = content.unread?.map(textToRaw);
   const isLeftOut = leftOutTest(excluded);
   const isLeftAlone: UnpackRequest['isLeftAlone'] = (name, live, saved) => {
     if (saved === undefined && unread?.some((one) => one === '' || isAtOrBelow(name, one)))
       return true;
     // A missing folder is created empty, because programs may expect it.
     if (live === undefined && saved?.type === 'directory') return false;
-    return isLeftOut(Buffer.from(name, 'latin1').toString(), (saved ?? live)?.type === 'directory');
+    return isLeftOut(rawToText(name), (saved ?? live)?.type === 'directory');
   };
   return {
     repository,
@@ -107,9 +108,11 @@ export function unpackRequest(
     include: paths,
     keepsNfsAcls: true,
     // Listing a filer's snapshots would take long.
-    exclude: ['lost+found', ...(excluded?.at(-1) === FILER_PATTERN ? [FILER_FOLDER] : [])],
+    exclude: ['lost+found', ...(excluded?.at(-1) === FILER_PATTERN ? [FILER_FOLDER] : [])].map(
+      textToRaw,
+    ),
     // The claim may be on a filer now, whose snapshots no safety backup has.
-    neverDeleted: [FILER_FOLDER],
+    neverDeleted: [textToRaw(FILER_FOLDER)],
     ...((unread ?? excluded) && { isLeftAlone }),
     phase: `${verb} ${id}`,
   };

@@ -1,5 +1,11 @@
 import { isUtf8 } from 'node:buffer';
-import { pathBytes } from '../../../../core/contents/pathName';
+import {
+  type RawName,
+  rawToBytes,
+  rawToShown,
+  type ShownPath,
+  shownToRaw,
+} from '../../../../core/util/fileName';
 import type { DataContent } from '../../../../core/model/incrementalData';
 import {
   databaseFolderLines,
@@ -15,8 +21,8 @@ import type { DataPlanning, Fill } from './fill';
 import { findSaved } from './savedFiles';
 
 /** As in `Fill.paths`. Empty for the whole volume. */
-export function pathIn(content: DataContent, { id }: PlannedChange): string {
-  return pathBytes(id.slice(content.id.length + 1)).toString('latin1');
+export function pathIn(content: DataContent, { id }: PlannedChange): RawName {
+  return shownToRaw(id.slice(content.id.length + 1));
 }
 
 /** @throws StepError if the snapshot lacks the path, which a restore would then delete */
@@ -25,7 +31,7 @@ export async function bytesOf(
   change: PlannedChange,
   planning: DataPlanning,
 ): Promise<number> {
-  const name = Buffer.from(pathIn(content, change), 'latin1');
+  const name = rawToBytes(pathIn(content, change));
   if (name.length === 0) return content.bytes;
   if (!isUtf8(name)) throw new StepError('Its name is not UTF-8. Restore the folder above it.');
   const { signal } = planning.cluster;
@@ -50,18 +56,19 @@ export async function planFiles(
 ): Promise<void> {
   const chosen = changes.map((change) => pathIn(fill.content, change));
   const mains = new Set(chosen.map(mainFileOf));
-  const typeOf = async (path: string) =>
+  const typeOf = async (path: RawName) =>
     (await findSaved(fill.content, path, planning, planning.cluster.signal))?.type;
   const paths = [...chosen];
   for (const main of mains) if ((await typeOf(main)) === 'file') paths.push(...relatedFiles(main));
   fill.paths = [...new Set(paths)];
-  const written: string[] = [];
-  for (const path of chosen) written.push((await typeOf(path)) === 'directory' ? `${path}/` : path);
+  const written: ShownPath[] = [];
+  for (const path of chosen)
+    written.push(rawToShown(path) + ((await typeOf(path)) === 'directory' ? '/' : ''));
   fill.lines = await databaseFolderLines(
     volumeId(fill),
     written,
     planning.choices,
-    async (path) => (await typeOf(path)) !== undefined,
+    async (path) => (await typeOf(shownToRaw(path))) !== undefined,
   );
   if (fill.paths.length > chosen.length)
     fill.lines.push(

@@ -1,3 +1,4 @@
+import { rawToText, textToRaw } from '../../../../core/util/fileName';
 import { hasCode } from '../../../../core/errors';
 import type { ClaimDataChange } from '../../../../core/model/changeTypes';
 import { conflictPolicyOf } from '../../../../core/model/restoreChoices';
@@ -75,7 +76,7 @@ async function chooseDatabases(
   { data, cluster, choices }: DataPlanning,
 ): Promise<void> {
   fill.databases = fill.databases.filter(({ dump }) => {
-    const folder = Buffer.from(pathInPlace(dump.database)).toString('latin1');
+    const folder = textToRaw(pathInPlace(dump.database));
     return changes.some((change) => isAtOrBelow(folder, pathIn(fill.content, change)));
   });
   for (const { content } of fill.databases) {
@@ -101,7 +102,7 @@ async function checkChange(
     );
   if (live && isHalfFilled(live) && !isWhole)
     throw new StepError('Its claim is half restored. Restore the whole volume.');
-  const path = Buffer.from(pathIn(fill.content, change), 'latin1').toString();
+  const path = rawToText(pathIn(fill.content, change));
   for (const { dump, content, server } of fill.databases) {
     const { database } = server?.database.place === dump.database.place ? server : dump;
     const instead = server ? `all of ${fill.content.id}, or ${dumpId(server)},` : content.id;

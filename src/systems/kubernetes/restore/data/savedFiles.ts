@@ -1,4 +1,4 @@
-import { posix } from 'node:path';
+import { EMPTY_NAME, type RawName, rawPosix } from '../../../../core/util/fileName';
 import type { DataContent } from '../../../../core/model/incrementalData';
 import type { DataChild, DataReader } from '../../../../core/ports';
 
@@ -6,7 +6,7 @@ type SavedFile = Pick<DataChild, 'type' | 'size'>;
 
 /** Each listing starts restic, and a snapshot never changes. */
 export interface ListedFolders {
-  folders: Map<string, Map<string, SavedFile>>;
+  folders: Map<string, Map<RawName, SavedFile>>;
   /** The type and size of each path that was looked up, or nothing if it is missing. Whole folders could be too large for a plan. */
   listings: Record<string, readonly string[]>;
 }
@@ -14,15 +14,15 @@ export interface ListedFolders {
 /** Lists only the folders above the path. @param path as in `Fill.paths` */
 export async function findSaved(
   content: DataContent,
-  path: string,
+  path: RawName,
   { data, listed }: { data: DataReader; listed: ListedFolders },
   signal: AbortSignal,
 ): Promise<SavedFile | undefined> {
-  const keyOf = (inContent: string) => `${content.snapshot}${content.path}/${inContent}`;
+  const keyOf = (inContent: RawName) => `${content.snapshot}${content.path}/${inContent}`;
   const known = listed.listings[keyOf(path)];
   if (known?.length === 0) return undefined;
   if (known) return { type: known[0] as SavedFile['type'], size: Number(known[1]) };
-  let folder = '';
+  let folder = EMPTY_NAME;
   let found: SavedFile | undefined = { type: 'directory', size: 0 };
   for (const part of path.split('/')) {
     if (found?.type !== 'directory') {
@@ -37,7 +37,7 @@ export async function findSaved(
       listed.folders.set(keyOf(folder), files);
     }
     found = files.get(part);
-    folder = posix.join(folder, part);
+    folder = rawPosix.join(folder, part);
   }
   listed.listings[keyOf(path)] = found ? [found.type, String(found.size)] : [];
   return found;

@@ -1,3 +1,4 @@
+import { textToRaw } from '../../../../core/util/fileName';
 import { isAtOrBelow } from '../../../../core/util/posixPaths';
 import type { Helper } from '../../data/helper/helperPool';
 import { assertIsOwner } from '../../data/helper/owner';
@@ -21,7 +22,7 @@ export async function savedOwners(
   const owners: SavedOwners = { main: undefined, uids: new Set() };
   let most = 0;
   for await (const { path, uid, gid } of data.entries(content, run.context.signal)) {
-    const name = Buffer.from(path.slice(content.path.length + 1)).toString('latin1');
+    const name = textToRaw(path.slice(content.path.length + 1));
     if (name !== '' && paths?.some((one) => isAtOrBelow(name, one)) !== false) owners.uids.add(uid);
     const count = (counts.get(uid) ?? 0) + 1;
     counts.set(uid, count);

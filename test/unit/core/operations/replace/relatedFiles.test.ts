@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { textToRaw } from '../../../../../src/core/util/fileName';
 import {
   databaseFolderLines,
   relatedFiles,
@@ -43,7 +44,8 @@ describe('Single files in the folder of a database server', () => {
 
 describe('The files that belong with a file', () => {
   it('have no name of more than 255 bytes', () => {
-    const countFor = (bytes: number) => relatedFiles(`folder/${'n'.repeat(bytes)}`).length;
+    const countFor = (bytes: number) =>
+      relatedFiles(textToRaw(`folder/${'n'.repeat(bytes)}`)).length;
     assert.deepEqual([247, 248, 251, 252, 255].map(countFor), [4, 3, 3, 1, 1]);
   });
 });

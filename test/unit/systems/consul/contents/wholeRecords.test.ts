@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import * as fc from 'fast-check';
-import { pathName } from '../../../../../src/core/contents/pathName';
+import { bytesToShown } from '../../../../../src/core/util/fileName';
 import { snapOf } from '../../../../support/snapshots/archives';
 import { contentsOf } from '../../../../support/snapshots/reading';
 import { kv, stateBin } from '../../../../support/snapshots/records';
@@ -15,7 +15,7 @@ async function assertReadsKeys(keys: Key[], dialect?: 'old' | 'new'): Promise<vo
     const key = Buffer.from(name);
     const bytes = Buffer.from(value);
     const exported = { key: key.toString(), flags: Number(flags), value: bytes.toString('base64') };
-    return [`kv/${pathName(key)}`, exported] as const;
+    return [`kv/${bytesToShown(key)}`, exported] as const;
   });
   const found = new Map<string, object | undefined>();
   for await (const object of contents.walk()) found.set(object.path, object.exported?.());

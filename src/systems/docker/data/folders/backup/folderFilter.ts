@@ -1,9 +1,10 @@
 import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
+import { type RawName, rawToText } from '../../../../../core/util/fileName';
 import { isHardwareDevice } from '../../../../../archives/tar/entryChecker';
 import { EntryPicker } from '../../../../../archives/tar/entryPicker';
 import { JoinedTar } from '../../../../../archives/tar/joinedTar';
-import { decodeRawName, type TarEntry } from '../../../../../archives/tar/tarHeaders';
+import type { TarEntry } from '../../../../../archives/tar/tarHeaders';
 import { isLeftOutOf } from '../../../objects/folders/pathRules';
 import type { PathTest } from '../../../../shared/pathPatterns';
 import { entryPathOf, type FolderSource } from './folderSource';
@@ -19,7 +20,7 @@ export class FolderFilter {
   readonly #isLeftOut: PathTest;
   readonly #picker: EntryPicker;
   /** Hard links whose content came under a name that is left out. */
-  readonly #orphans = new Set<string>();
+  readonly #orphans = new Set<RawName>();
 
   /** @param isAlsoLeftOut for names in the tar */
   constructor(
@@ -43,7 +44,9 @@ export class FolderFilter {
   }
 
   /** Yields the hard links that need a content of their own. @param read returns undefined if the file is gone */
-  async *orphans(read: (rawPath: string) => Promise<Readable | undefined>): AsyncGenerator<Buffer> {
+  async *orphans(
+    read: (rawPath: RawName) => Promise<Readable | undefined>,
+  ): AsyncGenerator<Buffer> {
     for (const rawPath of this.#orphans) {
       const body = await read(rawPath);
       if (body !== undefined) yield* renamedFile(body, rawPath);
@@ -73,8 +76,8 @@ export class FolderFilter {
 }
 
 /** Yields a whole entry even if the transfer fails, so that the tar stays valid. */
-export async function* renamedFile(body: Readable, path: string): AsyncGenerator<Buffer> {
-  const what = `The tar of ${decodeRawName(path)}`;
+export async function* renamedFile(body: Readable, path: RawName): AsyncGenerator<Buffer> {
+  const what = `The tar of ${rawToText(path)}`;
   const tar = new JoinedTar(what);
   const isFile = (entry: TarEntry) => entry.type === 'file' || entry.type === 'symlink';
   const picker = new EntryPicker((entry) => isFile(entry) && { path }, what);

@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
+import { textToRaw } from '../../../../../core/util/fileName';
 import { HELPER_MOUNT, type HelperContainers } from '../../../helperContainers/helperContainers';
 import { tarOfEmptyEntries } from '../../../../../archives/tar/emptyEntries';
 import type { Parent } from '../../../objects/folders/folder';
@@ -37,7 +38,7 @@ export async function createFolder(
   const existing = posix.dirname(missing[0]);
   const entries = missing.map((path) => {
     const { Mode, UID, GID } = records.find(({ Path }) => Path === path) ?? DEFAULT_PARENT;
-    const name = entryNameOf(posix.join(HELPER_MOUNT, posix.relative(existing, path)));
+    const name = textToRaw(posix.join(HELPER_MOUNT, posix.relative(existing, path)));
     return { path: name, mode: Mode, uid: UID, gid: GID, mtime: Date.now() / 1000 };
   });
   const mount = { folder: existing, writable: true, isShallow: existing === '/' };
@@ -45,11 +46,6 @@ export async function createFolder(
   await helpers.use(mount, signal, (container) =>
     helpers.write(container, Readable.from([tarOfEmptyEntries(entries)]), options),
   );
-}
-
-/** Returns a path as a tar has it, with one character for each byte. */
-export function entryNameOf(path: string): string {
-  return Buffer.from(path).toString('latin1');
 }
 
 /** Lists the missing folders of a path from the top down. */

@@ -4,12 +4,19 @@
  * fails, and leaves nothing. As every such request fails, only reading shows the result.
  */
 import { Readable } from 'node:stream';
+import {
+  concatRaw,
+  EMPTY_NAME,
+  parentFolders,
+  type RawName,
+  rawToText,
+  textToRaw,
+} from '../../../../../core/util/fileName';
 import type { RunContext } from '../../../../../core/ports';
 import { mapConcurrently } from '../../../../../core/util/concurrent';
 import { truncatedListText } from '../../../../../text/figures';
 import { HELPER_MOUNT, type HelperContainers } from '../../../helperContainers/helperContainers';
 import { PARALLEL_REQUESTS } from '../../../helperContainers/pathContainers';
-import { parentFolders } from '../../../objects/folders/folder';
 import { EngineStatusError } from '../../../engine/errors';
 import { tarOfEmptyEntries } from '../../../../../archives/tar/emptyEntries';
 import { normalizeEntryPath } from '../../../../../archives/tar/entryStates';
@@ -29,19 +36,19 @@ type Context = Pick<RunContext, 'signal' | 'progress'>;
 /**
  * Deletes files, and folders with their content. Mount points of the machine stay, and so do the folders above them.
  *
- * @param paths relative, with one character for each byte, and not through a symbolic link; `''` empties the store
+ * @param paths relative, and not through a symbolic link; `''` empties the store
  * @throws if a file could not be deleted
  */
 export async function deleteEntries(
   helpers: HelperContainers,
   store: Store,
-  paths: readonly string[],
+  paths: readonly RawName[],
   { signal, progress }: Context,
 ): Promise<void> {
   if (paths.length === 0) return;
   const name = 'folder' in store ? store.folder : `the volume ${store.volume}`;
   const mount = 'folder' in store ? { ...store, isIsolated: true } : store;
-  const stayed: string[] = [];
+  const stayed: RawName[] = [];
   const waiting = outermost(paths);
   const total = waiting.length;
   let done = 0;
@@ -60,16 +67,16 @@ export async function deleteEntries(
       .finally(() => waiting.splice(0)),
   );
   if (stayed.length === 0) return;
-  const names = stayed.sort().map((path) => Buffer.from(path, 'latin1').toString() || 'its files');
+  const names = stayed.sort().map((path) => rawToText(path) || 'its files');
   throw new Error(
     `In ${name}, the engine did not delete ${truncatedListText(names, 3)}. Delete this by hand, and restore again.`,
   );
 }
 
 /** A request for a path in a folder that was just deleted would create that folder again. */
-function outermost(paths: readonly string[]): string[] {
+function outermost(paths: readonly RawName[]): RawName[] {
   const all = new Set(paths);
-  if (all.has('')) return [''];
+  if (all.has(EMPTY_NAME)) return [EMPTY_NAME];
   return [...all].filter((path) => !parentFolders(path).some((folder) => all.has(folder)));
 }
 
@@ -77,10 +84,12 @@ function outermost(paths: readonly string[]): string[] {
 async function deleteEntry(
   helpers: HelperContainers,
   container: string,
-  path: string,
+  path: RawName,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const tar = tarOfEmptyEntries([{ path: `${HELPER_MOUNT}/${path}`, link: 'missing' }]);
+  const tar = tarOfEmptyEntries([
+    { path: concatRaw(textToRaw(HELPER_MOUNT), '/', path), link: textToRaw('missing') },
+  ]);
   await helpers
     .write(container, Readable.from([tar]), { timeout: DELETE_TIMEOUT_SECONDS, signal })
     .catch((error: unknown) => {
@@ -93,7 +102,7 @@ async function deleteEntry(
 /** Reports the entries of an engine's tar with their normalized paths. */
 export async function readEntries(
   body: Readable,
-  onEntry: (path: string, entry: TarEntry) => void,
+  onEntry: (path: RawName, entry: TarEntry) => void,
 ): Promise<void> {
   const reader = new TarReader(
     { entry: (entry) => onEntry(normalizeEntryPath(entry.rawPath), entry) },
@@ -101,11 +110,6 @@ export async function readEntries(
   );
   for await (const chunk of body as AsyncIterable<Buffer>) reader.push(chunk);
   reader.finish();
-}
-
-/** Returns `a` for `a/b`, and `''` for `a`. */
-export function parentOf(path: string): string {
-  return path.slice(0, Math.max(0, path.lastIndexOf('/')));
 }
 
 /** Whether a tar has more than the folders and empty files that mount points are. */

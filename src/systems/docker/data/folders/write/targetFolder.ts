@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
+import { type RawName, rawToText, textToRaw } from '../../../../../core/util/fileName';
 import type { NodeEngine } from '../../../cluster/engines';
 import type { HelperMount } from '../../../helperContainers/helperContainers';
 import type { RunHelpers } from '../../../helperContainers/runHelpers';
 import { isHardwareDevice } from '../../../../../archives/tar/entryChecker';
-import { decodeRawName } from '../../../../../archives/tar/tarHeaders';
 import type { Definition } from '../../../archive/layout';
 import type { DockerConnections } from '../../../cluster/connections';
 import { folderSourceOf, type FolderMachine } from '../backup/folderSource';
@@ -12,7 +12,6 @@ import { findMachinePaths } from '../machine';
 import { PathReader, type PathStatus } from '../pathReader';
 import { isLeftOutOf, isSkippedPath } from '../../../objects/folders/pathRules';
 import { isMountedFile, isPlainPath } from '../../../objects/mountedFiles';
-import { entryNameOf } from './createParents';
 import { pathsInUse } from './pathsInUse';
 import { isWithin } from '../../../../../core/util/posixPaths';
 import { type EntryTest, excludedEntryTest } from '../../volumePaths';
@@ -59,7 +58,7 @@ export interface SavedFolder {
   excluded?: readonly string[] | undefined;
 }
 
-/** The place of a folder on the target. Names are relative to it, with one character for each byte. */
+/** The place of a folder on the target. Names are relative to it. */
 export interface TargetFolder extends SavedFolder {
   machine: TargetMachine;
   realPath: string;
@@ -71,7 +70,7 @@ export interface TargetFolder extends SavedFolder {
   /** Whether an existing entry is neither compared, overwritten nor deleted. */
   isKept: EntryTest;
   /** What other objects use below it. These stay, unless the content has them. */
-  nested: string[];
+  nested: RawName[];
   /** Whether today's configuration excludes all of it, so that no safety backup would contain it. */
   isExcluded: boolean;
 }
@@ -105,7 +104,7 @@ export async function findTargetFolder(
     isForbidden: (name, entry) => lacks(name, entry) || isSkipped(name, entry),
     isKept: (name, entry) =>
       isHardwareDevice(entry) || lacks(name, entry) || isLeftOutToday(name, entry),
-    nested: [...new Set(nested)].map(entryNameOf),
+    nested: [...new Set(nested)].map(textToRaw),
     isExcluded,
   };
 }
@@ -114,6 +113,5 @@ function entryTestOf(folder: Pick<MountedFolder, 'Name' | 'Exclude' | 'Without'>
   if (folder.Exclude.length + folder.Without.length === 0) return () => false;
   const isLeftOut = isLeftOutOf(folder);
   return (name, { type }) =>
-    name !== '' &&
-    isLeftOut(posix.join('/', folder.Name, decodeRawName(name)), type === 'directory');
+    name !== '' && isLeftOut(posix.join('/', folder.Name, rawToText(name)), type === 'directory');
 }

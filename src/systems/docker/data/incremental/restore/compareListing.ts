@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { type RawName, rawToText } from '../../../../../core/util/fileName';
 import { isRestorableTime, normalizeEntryPath } from '../../../../../archives/tar/entryStates';
-import { decodeRawName, type TarEntry } from '../../../../../archives/tar/tarHeaders';
+import type { TarEntry } from '../../../../../archives/tar/tarHeaders';
 import { TarReader } from '../../../../../archives/tar/tarReader';
 import { legiblePart, secondsOf } from './dataItem';
 import type { RepositoryContent } from './repositoryContent';
@@ -18,14 +19,14 @@ export async function differsFromListing(
   content: RepositoryContent,
   live: Readable,
   reportProgress: (bytes: number) => void,
-  isCounted: (name: string, entry: Typed) => boolean = () => true,
+  isCounted: (name: RawName, entry: Typed) => boolean = () => true,
 ): Promise<boolean> {
   // What both sides have cancels out.
   const found = { difference: 0n, bytes: 0 };
-  const add = (name: string, entry: Typed, time: number): boolean => {
+  const add = (name: RawName, entry: Typed, time: number): boolean => {
     if (!['file', 'hardlink', 'symlink'].includes(entry.type) || !isCounted(name, entry))
       return false;
-    const text = `${isRestorableTime(time) ? time : 0} ${legiblePart(decodeRawName(name))}`;
+    const text = `${isRestorableTime(time) ? time : 0} ${legiblePart(rawToText(name))}`;
     found.difference ^= createHash('sha256').update(text).digest().readBigUInt64BE();
     return true;
   };

@@ -1,20 +1,21 @@
 import { posix } from 'node:path';
+import {
+  childName,
+  EMPTY_NAME,
+  type RawName,
+  rawToText,
+  type TextName,
+  textToRaw,
+} from '../../../../../core/util/fileName';
 import type { DataContent } from '../../../../../core/model/incrementalData';
 import type { DataChild, DataEntry, DataPath, DataReader } from '../../../../../core/ports';
-import { decodeRawName, type TarEntry } from '../../../../../archives/tar/tarHeaders';
+import type { TarEntry } from '../../../../../archives/tar/tarHeaders';
 import { TarReader } from '../../../../../archives/tar/tarReader';
-import {
-  type DataItem,
-  type DataItems,
-  joinNames,
-  legiblePart,
-  mismatchError,
-  rawNameOf,
-} from './dataItem';
+import { type DataItem, type DataItems, legiblePart, mismatchError } from './dataItem';
 
 /** A folder above the current entry. */
 interface OpenFolder {
-  name: string;
+  name: RawName;
   /** Its pipes and devices that are still to come, last one first. */
   special?: DataChild[];
 }
@@ -22,6 +23,7 @@ interface OpenFolder {
 const isSpecial = ({ type }: Pick<DataEntry, 'type'>): boolean =>
   type === 'fifo' || type === 'character' || type === 'block';
 
+const PARENT = textToRaw('..');
 const COUNTS = ['files', 'directories', 'links', 'special', 'bytes'] as const;
 
 /** Reads one content from its snapshot. Names are as in `DataItem`, and must be UTF-8 unless noted. */
@@ -35,10 +37,10 @@ export class ContentReader {
   /** Reads all of a volume or folder, and compares it with the recorded counts. */
   async *whole(): DataItems {
     const found = { files: 0, directories: 0, links: 0, special: 0, bytes: 0 };
-    const root = this.childrenNamed('..', [rawNameOf(posix.basename(this.content.path))]);
+    const root = this.childrenNamed(PARENT, [textToRaw(posix.basename(this.content.path))]);
     // It is awaited with the first entry.
     root.catch(() => undefined);
-    for await (const item of this.folder('', async () => (await root)[0]?.xattrs)) {
+    for await (const item of this.folder(EMPTY_NAME, async () => (await root)[0]?.xattrs)) {
       if (Buffer.isBuffer(item)) found.bytes += item.length;
       else if (item.type === 'file') found.files++;
       else if (item.type === 'directory') found.directories++;
@@ -53,13 +55,13 @@ export class ContentReader {
   /** Reads a content that is a mounted file. */
   async *singleFile(): DataItems {
     const { path, bytes } = this.content;
-    const [item] = await this.childrenNamed('..', [rawNameOf(posix.basename(path))]);
+    const [item] = await this.childrenNamed(PARENT, [textToRaw(posix.basename(path))]);
     if (item?.type !== 'file' || item.size !== bytes) throw this.mismatch('the file is missing');
     yield item;
-    yield* this.bytes('', bytes);
+    yield* this.bytes(EMPTY_NAME, bytes);
   }
 
-  async *bytes(name: string, size: number): AsyncGenerator<Buffer> {
+  async *bytes(name: RawName, size: number): AsyncGenerator<Buffer> {
     let read = 0;
     for await (const chunk of this.reader.dump(this.at(name), this.signal)) {
       read += chunk.length;
@@ -70,22 +72,22 @@ export class ContentReader {
   }
 
   /** Lists a path and everything below it. The names are not exact if they are not UTF-8. */
-  async *list(name: string): AsyncGenerator<DataItem> {
+  async *list(name: RawName): AsyncGenerator<DataItem> {
     for await (const entry of this.reader.entries(this.at(name), this.signal))
       yield { ...entry, name: this.nameOf(entry.path) };
   }
 
   /** Lists the folders below the root down to this one, as far as they exist. */
-  async foldersDownTo(name: string): Promise<DataItem[]> {
+  async foldersDownTo(name: RawName): Promise<DataItem[]> {
     if (name === '') return [];
-    const rest = { type: 'directory', size: 0, inode: '', links: 0, link: '' } as const;
+    const rest = { type: 'directory', size: 0, inode: '', links: 0, link: EMPTY_NAME } as const;
     return (await this.reader.foldersDownTo(this.at(name), this.signal))
       .map((one) => ({ ...one, ...rest, name: this.nameOf(one.path) }))
       .filter((one) => one.name !== '');
   }
 
   /** Looks up several names with one start of restic. */
-  async childrenNamed(folder: string, names: readonly string[]): Promise<DataChild[]> {
+  async childrenNamed(folder: RawName, names: readonly RawName[]): Promise<DataChild[]> {
     const found: DataChild[] = [];
     for await (const child of this.reader.children(this.content, folder, this.signal))
       if (names.includes(child.name) && found.push(child) === names.length) break;
@@ -93,7 +95,7 @@ export class ContentReader {
   }
 
   /** Lists the pipes and devices in a folder of any name. */
-  async specialIn(folder: string): Promise<DataChild[]> {
+  async specialIn(folder: RawName): Promise<DataChild[]> {
     const found: DataChild[] = [];
     for await (const child of this.reader.children(this.content, folder, this.signal))
       if (isSpecial(child)) found.push(child);
@@ -106,11 +108,11 @@ export class ContentReader {
    *
    * @param rootAttributes neither output has them
    */
-  async *folder(root: string, rootAttributes: () => Promise<DataItem['xattrs']>): DataItems {
+  async *folder(root: RawName, rootAttributes: () => Promise<DataItem['xattrs']>): DataItems {
     const stop = new AbortController();
     const signal = AbortSignal.any([this.signal, stop.signal]);
     const parts = tarParts(this.reader.dump(this.at(root), signal), this.content.id);
-    const prefixLength = rawNameOf(this.content.path).length;
+    const prefixLength = textToRaw(this.content.path).length;
     const nameIn = ({ rawPath }: TarEntry) => rawPath.slice(prefixLength).replace(/\/$/, '');
     const open: OpenFolder[] = [];
     let next = parts.next();
@@ -130,7 +132,7 @@ export class ContentReader {
           yield item;
         } else {
           if (header === undefined || !isSameEntry(listed, header, nameIn(header)))
-            throw this.mismatch(`${JSON.stringify(decodeRawName(listed.name))} is missing`);
+            throw this.mismatch(`${JSON.stringify(rawToText(listed.name))} is missing`);
           const name = nameIn(header);
           if (listed.type === 'directory') open[depth] = { name };
           yield { ...listed, name, link: header.rawLink, xattrs: header.xattrs };
@@ -149,17 +151,17 @@ export class ContentReader {
     if (folder !== undefined) {
       folder.special ??= (await this.specialIn(folder.name)).reverse();
       const child = folder.special.pop();
-      if (child !== undefined) return { ...child, name: joinNames(folder.name, child.name) };
+      if (child !== undefined) return { ...child, name: childName(folder.name, child.name) };
     }
     throw this.mismatch('a pipe or a device is missing');
   }
 
-  private at(name: string): DataPath {
-    return { ...this.content, path: posix.join(this.content.path, decodeRawName(name)) };
+  private at(name: RawName): DataPath {
+    return { ...this.content, path: posix.join(this.content.path, rawToText(name)) };
   }
 
-  private nameOf(path: string): string {
-    return rawNameOf(path.slice(this.content.path.length + 1));
+  private nameOf(path: TextName): RawName {
+    return textToRaw(path.slice(this.content.path.length + 1));
   }
 
   private mismatch(problem: string): Error {
@@ -167,9 +169,9 @@ export class ContentReader {
   }
 }
 
-function isSameEntry(listed: DataItem, { type, stored }: TarEntry, name: string): boolean {
+function isSameEntry(listed: DataItem, { type, stored }: TarEntry, name: RawName): boolean {
   if (type !== listed.type || (type === 'file' && stored !== listed.size)) return false;
-  return legiblePart(decodeRawName(name)) === legiblePart(decodeRawName(listed.name));
+  return legiblePart(rawToText(name)) === legiblePart(rawToText(listed.name));
 }
 
 /** Yields each header of a tar, followed by its bytes. */

@@ -1,10 +1,11 @@
+import type { RawName, TextName } from '../../../../../core/util/fileName';
 import type { DataEntry } from '../../../../../core/ports';
 import { resticErrors } from '../../../../../restic/errors';
 
-/** An entry of a content, with all that its tar needs. Names and links have one character for each byte. */
+/** An entry of a content, with all that its tar needs. */
 export interface DataItem extends Omit<DataEntry, 'path' | 'ctime'> {
   /** The path below the content's root. Empty for the root. */
-  name: string;
+  name: RawName;
   /** `major:minor`. */
   device?: string;
   xattrs?: ReadonlyMap<string, Buffer> | undefined;
@@ -13,16 +14,8 @@ export interface DataItem extends Omit<DataEntry, 'path' | 'ctime'> {
 /** Items in the order of a sorted walk. Each file is followed by its bytes. */
 export type DataItems = AsyncIterable<DataItem | Buffer>;
 
-export const rawNameOf = (text: string): string => Buffer.from(text).toString('latin1');
-
-export const parentNameOf = (name: string): string =>
-  name.slice(0, Math.max(0, name.lastIndexOf('/')));
-
-export const joinNames = (folder: string, name: string): string =>
-  folder === '' ? name : `${folder}/${name}`;
-
 /** Removes what stands for bytes that are not UTF-8, because Go and Node count these differently. */
-export const legiblePart = (text: string): string => text.replaceAll('\uFFFD', '');
+export const legiblePart = (text: TextName): TextName => text.replaceAll('\uFFFD', '');
 
 /** An engine cuts off the fraction, while restic's tar rounds it. */
 export const secondsOf = (time: string): number => Math.floor(Date.parse(time) / 1000) || 0;

@@ -1,4 +1,11 @@
 import {
+  concatRaw,
+  parentName,
+  type RawName,
+  rawToBytes,
+  textToRaw,
+} from '../../../../../core/util/fileName';
+import {
   ACCESS_ACL,
   DEFAULT_ACL,
   isExtraAttribute,
@@ -7,14 +14,7 @@ import {
 import { withPaxRecords } from '../../../../../archives/tar/renamedEntry';
 import { paddingOf, TAR_BLOCK_BYTES, XATTR } from '../../../../../archives/tar/tarHeaders';
 import { headerBlock, NAME_FIELD_BYTES } from '../../../../../archives/tar/headerBlock';
-import {
-  linkKeyOf,
-  parentNameOf,
-  rawNameOf,
-  secondsOf,
-  type DataItem,
-  type DataItems,
-} from './dataItem';
+import { linkKeyOf, secondsOf, type DataItem, type DataItems } from './dataItem';
 
 export const TAR_END = Buffer.alloc(2 * TAR_BLOCK_BYTES);
 
@@ -34,7 +34,7 @@ export async function* engineTar(
   const links = new HardLinks();
   const parts: Buffer[] = [];
   /** The folders whose new entries inherit an ACL. */
-  const bequeathing = new Set<string>();
+  const bequeathing = new Set<RawName>();
   let length = 0;
   let padding = 0;
   let hasBytes = false;
@@ -55,7 +55,7 @@ export async function* engineTar(
           item,
           size,
           firstName,
-          item.name !== '' && bequeathing.has(parentNameOf(item.name)),
+          item.name !== '' && bequeathing.has(parentName(item.name)),
         ),
       );
       if (item.xattrs?.has(DEFAULT_ACL)) bequeathing.add(item.name);
@@ -70,10 +70,10 @@ export async function* engineTar(
 
 /** Remembers a file until all of its names have passed. */
 class HardLinks {
-  private readonly files = new Map<string, { name: string; missing: number }>();
+  private readonly files = new Map<string, { name: RawName; missing: number }>();
 
   /** Returns undefined for the first name itself. */
-  firstNameOf(item: DataItem): string | undefined {
+  firstNameOf(item: DataItem): RawName | undefined {
     const key = linkKeyOf(item);
     if (key === undefined) return undefined;
     const first = this.files.get(key);
@@ -83,17 +83,17 @@ class HardLinks {
   }
 }
 
-const needsPaxRecord = (name: string) => name.length > NAME_FIELD_BYTES || /[^ -~]/.test(name);
+const needsPaxRecord = (name: RawName) => name.length > NAME_FIELD_BYTES || /[^ -~]/.test(name);
 
 function headersOf(
   item: DataItem,
   size: number,
-  firstName: string | undefined,
+  firstName: RawName | undefined,
   inheritsAcl: boolean,
 ): Buffer {
   const { name, type, device = '0:0' } = item;
-  const path = `./${name}${type === 'directory' && name !== '' ? '/' : ''}`;
-  const link = firstName === undefined ? item.link : `./${firstName}`;
+  const path = concatRaw('./', name, type === 'directory' && name !== '' ? '/' : '');
+  const link = firstName === undefined ? item.link : concatRaw('./', firstName);
   const time = secondsOf(item.mtime);
   const [major = 0, minor = 0] = device.split(':').map(Number);
   const block = headerBlock({
@@ -108,15 +108,15 @@ function headersOf(
     device: { major, minor },
   });
   const records = new Map<string, Buffer>();
-  if (needsPaxRecord(path)) records.set('path', Buffer.from(path, 'latin1'));
-  if (needsPaxRecord(link)) records.set('linkpath', Buffer.from(link, 'latin1'));
+  if (needsPaxRecord(path)) records.set('path', rawToBytes(path));
+  if (needsPaxRecord(link)) records.set('linkpath', rawToBytes(link));
   if (time < 0) records.set('mtime', Buffer.from(String(time)));
   const capability = item.xattrs?.get(CAPABILITY);
   if (capability) records.set(XATTR + CAPABILITY, portableCapability(capability));
   if (inheritsAcl && type !== 'symlink') records.set(XATTR + ACCESS_ACL, NO_ACL);
   if (inheritsAcl && type === 'directory') records.set(XATTR + DEFAULT_ACL, NO_ACL);
   for (const [key, value] of item.xattrs ?? [])
-    if (isExtraAttribute(key) && !UNPORTABLE.test(key)) records.set(XATTR + rawNameOf(key), value);
+    if (isExtraAttribute(key) && !UNPORTABLE.test(key)) records.set(XATTR + textToRaw(key), value);
   return records.size === 0 ? block : withPaxRecords(block, records);
 }
 

@@ -1,4 +1,4 @@
-import { posix } from 'node:path';
+import { type RawName, rawPosix } from '../../../../../core/util/fileName';
 import { normalizeEntryPath } from '../../../../../archives/tar/entryStates';
 import type { TarEntry } from '../../../../../archives/tar/tarHeaders';
 import { TarReader } from '../../../../../archives/tar/tarReader';
@@ -6,8 +6,8 @@ import type { ListedEntry } from '../../../cluster/preparation';
 import { ALL_ENTRIES } from '../../entryListings';
 import type { SavedBackup } from './walkBackup';
 
-export function plainName(raw: string): string {
-  return normalizeEntryPath(posix.normalize(raw));
+export function plainName(raw: RawName): RawName {
+  return normalizeEntryPath(rawPosix.normalize(raw));
 }
 
 /**
@@ -19,9 +19,9 @@ export async function listContents(
   backup: SavedBackup,
   contents: Iterable<{ folder: string; sha256: string | undefined }>,
   folders: ReadonlySet<string>,
-  onEntry: (folder: string, name: string, entry: ListedEntry) => void,
+  onEntry: (folder: string, name: RawName, entry: ListedEntry) => void,
 ): Promise<void> {
-  const report = (folder: string, path: string, { type, size }: Pick<TarEntry, 'type' | 'size'>) =>
+  const report = (folder: string, path: RawName, { type, size }: Pick<TarEntry, 'type' | 'size'>) =>
     onEntry(folder, plainName(path), {
       isFolder: type === 'directory',
       size,

@@ -3,6 +3,13 @@ import type { Stats } from 'node:fs';
 import { lstat, opendir, stat, statfs } from 'node:fs/promises';
 import { hostname, release } from 'node:os';
 import { posix } from 'node:path';
+import {
+  childName,
+  EMPTY_NAME,
+  latin1ToRaw,
+  type RawName,
+  rawToBytes,
+} from '../../../../../core/util/fileName';
 import { errnoOf } from '../../../../../host/fs/errors';
 import { readSmallText } from '../../../../../host/fs/smallFile';
 import type { Space } from '../../../../../core/ports';
@@ -52,8 +59,8 @@ export async function localDiskOf(path: string): Promise<Disk | undefined> {
 }
 
 export interface UsedEntry {
-  /** Relative, with one character for each byte. */
-  name: string;
+  /** Relative. */
+  name: RawName;
   isFolder: boolean;
   /** On the disk. */
   allocated: number;
@@ -62,11 +69,11 @@ export interface UsedEntry {
 }
 
 /** @throws if this user may not see one of the files */
-export async function* statLocal(path: string, names: Iterable<string>) {
+export async function* statLocal(path: string, names: Iterable<RawName>) {
   for (const name of names) yield usedEntryOf(name, await lstat(bytesOf(path, name)));
 }
 
-function usedEntryOf(name: string, found: Stats): UsedEntry {
+function usedEntryOf(name: RawName, found: Stats): UsedEntry {
   return {
     name,
     isFolder: found.isDirectory(),
@@ -76,15 +83,15 @@ function usedEntryOf(name: string, found: Stats): UsedEntry {
   };
 }
 
-function bytesOf(path: string, name: string): Buffer {
-  return Buffer.concat([Buffer.from(`${path}/`), Buffer.from(name, 'latin1')]);
+function bytesOf(path: string, name: RawName): Buffer {
+  return Buffer.concat([Buffer.from(`${path}/`), rawToBytes(name)]);
 }
 
 /** @throws if this user may not read all folders */
-export async function* listLocal(path: string, below = ''): AsyncGenerator<UsedEntry> {
+export async function* listLocal(path: string, below = EMPTY_NAME): AsyncGenerator<UsedEntry> {
   const { dev } = await stat(bytesOf(path, below));
   for await (const child of await opendir(bytesOf(path, below), { encoding: 'latin1' })) {
-    const name = posix.join(below, child.name);
+    const name = childName(below, latin1ToRaw(child.name));
     const found = await lstat(bytesOf(path, name)).catch(() => undefined);
     if (found?.dev !== dev) continue;
     yield usedEntryOf(name, found);

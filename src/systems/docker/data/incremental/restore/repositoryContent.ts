@@ -1,10 +1,16 @@
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
+import {
+  childName,
+  EMPTY_NAME,
+  parentName,
+  type RawName,
+  rawToText,
+} from '../../../../../core/util/fileName';
 import type { DataContent, IncrementalData } from '../../../../../core/model/incrementalData';
 import type { DataReader, RunContext } from '../../../../../core/ports';
 import { resticErrors } from '../../../../../restic/errors';
 import { isHardwareDevice } from '../../../../../archives/tar/entryChecker';
-import { decodeRawName } from '../../../../../archives/tar/tarHeaders';
 import type { SwarmHead } from '../../../archive/headReader';
 import { dataOf, excludedIn, isStreamed, type ContentSummary } from '../../../archive/layout';
 import { entryPathOf } from '../../folders/backup/folderSource';
@@ -12,7 +18,7 @@ import { folderSchema, type MountedFolder } from '../../../objects/folders/folde
 import { isLeftOutOf } from '../../../objects/folders/pathRules';
 import { dataSummaries } from '../../../archive/listedData';
 import { ContentReader } from './contentReader';
-import { joinNames, parentNameOf, type DataItem } from './dataItem';
+import type { DataItem } from './dataItem';
 import { engineTar } from './engineTar';
 import { selectedItems } from './selectedItems';
 import { excludedEntryTest } from '../../volumePaths';
@@ -62,7 +68,7 @@ export class RepositoryContent {
    * @param action for the progress: `Restoring`
    * @param names the paths that are needed, as in `selectedItems`. Default: all
    */
-  async *read(action: string, names?: readonly string[]): AsyncGenerator<Buffer> {
+  async *read(action: string, names?: readonly RawName[]): AsyncGenerator<Buffer> {
     const { id, bytes } = this.stored;
     const progress = { phase: `${action} ${id}`, ...(names === undefined && { total: bytes }) };
     let done = 0;
@@ -78,28 +84,28 @@ export class RepositoryContent {
   /** As `ContentReader.list`, without what is left out. */
   async *list(): AsyncGenerator<DataItem> {
     const isWanted = this.filter();
-    for await (const item of this.reader().list('')) if (isWanted(item)) yield item;
+    for await (const item of this.reader().list(EMPTY_NAME)) if (isWanted(item)) yield item;
   }
 
   /** Returns the path of a device that no restore accepts. One in a folder whose name is not UTF-8 is found later. */
   async findHardwareDevice(): Promise<string | undefined> {
     if (this.origin.mounted !== undefined || this.stored.special === 0) return undefined;
-    const folders = new Set<string>();
+    const folders = new Set<RawName>();
     for await (const { type, name } of this.list())
-      if (type === 'block' || type === 'character') folders.add(parentNameOf(name));
+      if (type === 'block' || type === 'character') folders.add(parentName(name));
     for (const folder of folders) {
-      if (decodeRawName(folder).includes('\uFFFD')) continue;
+      if (rawToText(folder).includes('\uFFFD')) continue;
       const device = (await this.reader().specialIn(folder)).find(isHardwareDevice);
-      if (device !== undefined) return `./${decodeRawName(joinNames(folder, device.name))}`;
+      if (device !== undefined) return `./${rawToText(childName(folder, device.name))}`;
     }
     return undefined;
   }
 
-  private chunks(names: readonly string[] | undefined): AsyncIterable<Buffer> {
+  private chunks(names: readonly RawName[] | undefined): AsyncIterable<Buffer> {
     const { stored, origin } = this;
     const { mounted } = origin;
     const reader = this.reader();
-    if (isStreamed(this.summary.folder)) return reader.bytes('', stored.bytes);
+    if (isStreamed(this.summary.folder)) return reader.bytes(EMPTY_NAME, stored.bytes);
     if (mounted?.Type === 'file') return engineTar(reader.singleFile(), () => true);
     const items = names === undefined ? reader.whole() : selectedItems(reader, names);
     return engineTar(items, this.filter());
@@ -115,7 +121,7 @@ export class RepositoryContent {
     const isLeftOut = isLeftOutOf(mounted);
     return (item) =>
       !isHardwareDevice(item) &&
-      !isLeftOut(entryPathOf(mounted, decodeRawName(item.name)), item.type === 'directory');
+      !isLeftOut(entryPathOf(mounted, rawToText(item.name)), item.type === 'directory');
   }
 
   private reader(): ContentReader {

@@ -1,8 +1,8 @@
+import { textToRaw } from '../../../../../core/util/fileName';
 import type { PlacedEntry, UnpackRequest } from '../../../../../core/ports';
 import { isHardwareDevice } from '../../../../../archives/tar/entryChecker';
 import type { Store } from '../../folders/write/deleteEntries';
 import type { TargetFolder } from '../../folders/write/targetFolder';
-import { rawNameOf } from './dataItem';
 import { excludedEntryTest } from '../../volumePaths';
 
 /** A volume or folder of the target, and what a restore leaves alone there. */
@@ -24,7 +24,7 @@ export function folderPlace(target: TargetFolder, deletes = true): ResticPlace {
   const covered = 'covered' in mount ? mount.covered : [];
   return {
     store: { folder: realPath },
-    exclude: covered.map(rawNameOf).filter((name) => isKept(name, { type: 'directory' })),
+    exclude: covered.map(textToRaw).filter((name) => isKept(name, { type: 'directory' })),
     isLeftAlone: leftAloneTest(target, deletes),
   };
 }

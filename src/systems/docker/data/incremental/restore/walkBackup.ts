@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
+import type { RawName } from '../../../../../core/util/fileName';
 import { coreErrors } from '../../../../../core/errors';
 import type { ItemisedRequest, RunContext, SnapshotReport } from '../../../../../core/ports';
 import { asError } from '../../../../../core/util/catchErrors';
@@ -15,8 +16,8 @@ import { repositoryContents, type RepositoryContents } from './repositoryContent
 type Request = Pick<ItemisedRequest, 'content' | 'data' | 'listings'>;
 
 interface BackupHandlers extends WalkHandlers {
-  /** The paths that a content's sink needs, with one character for each byte. It may get more. Default: all. */
-  paths?(id: string): string[] | undefined;
+  /** The paths that a content's sink needs. It may get more. Default: all. */
+  paths?(id: string): RawName[] | undefined;
   /** Decides when each content in a repository is walked. Default: one after the other. */
   schedule?(contents: RepositoryContents, walk: WalkContents): Promise<void>;
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { latin1ToRaw, type RawName, textToRaw } from '../../../../../../src/core/util/fileName';
 import { tarOfEmptyEntries, tarOfSmallFile } from '../../../../../../src/archives/tar/emptyEntries';
 import { EntryStateReader, type EntryState } from '../../../../../../src/archives/tar/entryStates';
 import { DeltaFinder } from '../../../../../../src/systems/docker/restore/delta/volumeDelta';
@@ -11,16 +12,16 @@ const END = Buffer.alloc(1024);
 
 function tarOf(volume: Volume): Buffer {
   const entries = Object.entries<Volume[string]>({ '': null, ...volume }).map(([name, value]) => {
-    const path = `./${name}`;
+    const path = latin1ToRaw(`./${name}`);
     return typeof value === 'string'
       ? tarOfSmallFile({ path }, Buffer.from(value))
-      : tarOfEmptyEntries([{ path, ...value }]);
+      : tarOfEmptyEntries([{ path, ...(value && { link: textToRaw(value.link) }) }]);
   });
   return Buffer.concat([...entries.map((entry) => entry.subarray(0, -END.length)), END]);
 }
 
-function entriesOf(volume: Volume): Map<string, EntryState> {
-  const entries = new Map<string, EntryState>();
+function entriesOf(volume: Volume): Map<RawName, EntryState> {
+  const entries = new Map<RawName, EntryState>();
   const reader = new EntryStateReader((path, state) => entries.set(path, state), { what: 'It' });
   reader.push(tarOf(volume));
   return entries;

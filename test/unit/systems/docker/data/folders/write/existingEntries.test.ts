@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
+import { textToRaw } from '../../../../../../../src/core/util/fileName';
 import { ExistingEntries } from '../../../../../../../src/systems/docker/data/folders/write/existingEntries';
 
 /** Names of folders end with a slash, and those that end with `.log` are kept. */
 function existing(names: string[], nested: string[] = []): ExistingEntries {
-  const entries = new ExistingEntries(nested);
+  const entries = new ExistingEntries(nested.map(textToRaw));
   for (const name of names)
-    entries.add(name.replace(/\/$/, ''), name.endsWith('/'), name.endsWith('.log'));
+    entries.add(textToRaw(name).replace(/\/$/, ''), name.endsWith('/'), name.endsWith('.log'));
   return entries;
 }
 
 function newerAfter(entries: ExistingEntries, written: string[]): string[] {
-  for (const name of written) entries.replace(name.replace(/\/$/, ''), name.endsWith('/'));
+  for (const name of written)
+    entries.replace(textToRaw(name).replace(/\/$/, ''), name.endsWith('/'));
   return entries.newer((name) => name === '' || written.includes(`${name}/`));
 }
 
@@ -40,7 +42,7 @@ describe('The existing entries of a folder that is restored', () => {
   it('protect a folder with kept or nested entries from being replaced by a file', () => {
     const entries = existing(['a/', 'a/x.log', 'b/', 'b/m/', 'c/', 'c/1'], ['b/m']);
     assert.deepEqual(
-      ['', 'a', 'b', 'c'].filter((name) => entries.protects(name)),
+      ['', 'a', 'b', 'c'].filter((name) => entries.protects(textToRaw(name))),
       ['', 'a', 'b'],
     );
   });

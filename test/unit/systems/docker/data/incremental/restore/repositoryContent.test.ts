@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import {
+  EMPTY_NAME,
+  latin1ToRaw,
+  textToRaw,
+} from '../../../../../../../src/core/util/fileName';
 import type { DataContent } from '../../../../../../../src/core/model/incrementalData';
 import type { DataReader } from '../../../../../../../src/core/ports';
 import { listChildren } from '../../../../../../../src/restic/read/trees';
@@ -17,7 +22,7 @@ const TIMES = { mtime: '2020-01-01T00:00:00Z', ctime: '2020-01-01T00:00:00Z' };
 const COMMON = { ...TIMES, mode: 0o644, uid: 0, gid: 0, inode: '1:1', links: 1, link: '' };
 const ROOT = { ...COMMON, path: '/v', type: 'directory', size: 0 };
 const FILE = { ...COMMON, path: '/v/f', type: 'file', size: 4 };
-const TAR = tarOfSmallFile({ path: 'v/f' }, Buffer.from('rows'));
+const TAR = tarOfSmallFile({ path: textToRaw('v/f') }, Buffer.from('rows'));
 const NO_FILES = Buffer.alloc(1024);
 const CONTENT = { id: 'v', path: '/v', files: 1, directories: 1, links: 0, special: 0, bytes: 4 };
 
@@ -41,7 +46,10 @@ describe('Reading a content from a repository', () => {
     await assert.rejects(read([ROOT, { ...FILE, path: '/v/g' }], TAR), /"g" is missing/);
     await assert.rejects(read([ROOT], TAR), /listing is incomplete/);
     await assert.rejects(read([ROOT, FILE], TAR.subarray(0, -1534)), /end is missing/);
-    await assert.rejects(buffer(readerOf([], Buffer.from('ro')).bytes('', 4)), /2 instead of 4/);
+    await assert.rejects(
+      buffer(readerOf([], Buffer.from('ro')).bytes(EMPTY_NAME, 4)),
+      /2 instead of 4/,
+    );
   });
 
   it('keeps the attributes that do not belong to the machine', async () => {
@@ -64,12 +72,12 @@ describe('Reading a content from a repository', () => {
   });
 
   it('asks for paths in the order of a walk, and never outside the content', () => {
-    const names = ['a.b', 'a/x', 'a/x/y', '../other', 'c/\xff/d'];
+    const names = ['a.b', 'a/x', 'a/x/y', '../other', 'c/\xff/d'].map(latin1ToRaw);
     assert.deepEqual(pathsToRead(names, 1e12), ['a/x', 'a.b', 'c']);
   });
 
   it('reads many paths of a small content as one folder', () => {
-    assert.deepEqual(pathsToRead(['a/b/1', 'a/b/2', 'a/bc'], 1000), ['a']);
+    assert.deepEqual(pathsToRead(['a/b/1', 'a/b/2', 'a/bc'].map(textToRaw), 1000), ['a']);
   });
 
   it('finds a device in a folder whose name is not UTF-8', async () => {
@@ -87,7 +95,12 @@ describe('Reading a content from a repository', () => {
     }
     const repository = { stream } as unknown as Repository;
     const found: string[] = [];
-    for await (const one of listChildren(repository, { snapshot: 's', path: '/v' }, '\xff', signal))
+    for await (const one of listChildren(
+      repository,
+      { snapshot: 's', path: '/v' },
+      latin1ToRaw('\xff'),
+      signal,
+    ))
       found.push(one.name, one.device);
     assert.deepEqual(found, ['\n"\\\xc3\xbc\xc2\xa0', '1:3']);
   });

@@ -1,7 +1,21 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { PathIndex, comparePaths } from '../../../../src/core/contents/pathIndex';
-import { pathBytes, pathName, pathPart } from '../../../../src/core/contents/pathName';
+import {
+  bytesToRaw,
+  bytesToShown,
+  rawToBytes,
+  rawToShown,
+  rawToText,
+  rawToUrl,
+  shownToBytes,
+  shownToRaw,
+  shownToText,
+  textToRaw,
+  textToShown,
+  textToShownPart,
+  urlToRaw,
+} from '../../../../src/core/util/fileName';
 
 const odd = fc
   .constantFrom('a', 'ä', '𝄞', '/', '%', '4', '%41', '\x1b', '\u202e', '\n', '\x7f')
@@ -16,32 +30,71 @@ const names = fc
   )
   .map((parts) => Buffer.concat(parts));
 
+describe('the encodings of a name', () => {
+  it('are those of the example in their module', () => {
+    const raw = bytesToRaw(Buffer.of(0x63, 0xc3, 0xa9, 0x0a));
+    assert.deepEqual([rawToText(raw), raw, rawToShown(raw)], ['cé\n', 'cÃ©\n', 'cé%0A']);
+  });
+
+  it('keep all bytes of a raw name in a shown path and in a URL', () => {
+    fc.assert(
+      fc.property(names, (name) => {
+        const raw = bytesToRaw(name);
+        assert.deepEqual(rawToBytes(raw), name);
+        assert.equal(shownToRaw(rawToShown(raw)), raw);
+        assert.equal(urlToRaw(rawToUrl(raw)), raw);
+        assert.match(rawToUrl(raw), /^[\w./%-]*$/);
+      }),
+    );
+  });
+
+  it('keep a text', () => {
+    fc.assert(
+      fc.property(names.map(String), (text) => {
+        assert.equal(rawToText(textToRaw(text)), text);
+        assert.equal(shownToText(textToShown(text)), text);
+        assert.equal(rawToShown(textToRaw(text)), textToShown(text));
+      }),
+    );
+  });
+
+  it('do not compile in the place of each other', () => {
+    const raw = textToRaw('é');
+    // @ts-expect-error A raw name is no text.
+    assert.notEqual(textToShown(raw), 'é');
+    // @ts-expect-error A plain string is no raw name.
+    assert.notEqual(rawToText('é'), 'é');
+    // @ts-expect-error A shown path is no text.
+    assert.notEqual(textToRaw(textToShown('\n')), '\n');
+  });
+});
+
 describe('the paths of a tree', () => {
   it('map back to the exact bytes of a name, and contain no control characters', async () => {
     await fc.assert(
       fc.property(names, (name) => {
-        const path = pathName(name);
-        assert.deepEqual(pathBytes(path), name);
+        const path = bytesToShown(name);
+        assert.deepEqual(shownToBytes(path), name);
         assert.doesNotMatch(path, /[\p{Cc}\p{Bidi_Control}]/u);
       }),
     );
   });
 
   it('keep printable characters unchanged', () => {
-    assert.equal(pathName(Buffer.from('notes/Übersicht ☂ 100%')), 'notes/Übersicht ☂ 100%');
-    assert.equal(pathPart('a/b'), 'a%2Fb');
-    assert.equal(pathPart('a%2Fb'), 'a%252Fb');
+    assert.equal(bytesToShown(Buffer.from('notes/Übersicht ☂ 100%')), 'notes/Übersicht ☂ 100%');
+    assert.equal(textToShownPart('a/b'), 'a%2Fb');
+    assert.equal(textToShownPart('a%2Fb'), 'a%252Fb');
   });
 
   it('keep the folders of a name that is not UTF-8', () => {
     const name = Buffer.concat([Buffer.from('für/ä/'), Buffer.from('caf\xe9', 'latin1')]);
-    assert.equal(pathName(name), 'für/ä/caf%E9');
+    assert.equal(bytesToShown(name), 'für/ä/caf%E9');
   });
 
   it('are found in sorted order, in whatever order they were added', async () => {
-    const paths = fc.array(names.map(pathName), { maxLength: 200 });
+    const paths = fc.array(names.map(bytesToShown), { maxLength: 200 });
     await fc.assert(
-      fc.property(paths, names.map(pathName), (all, wanted) => {
+      fc.property(paths, names.map(bytesToShown), (all, wanted) => {
         const index = new PathIndex();
         all.forEach((path, offset) => {
           index.add(Buffer.from(path), { offset: offset * 2 ** 33, size: offset });
