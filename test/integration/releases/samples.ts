@@ -22,7 +22,7 @@ export interface SampleCluster {
   values?: Record<string, RegExp>;
   /** The oldest backup is encrypted with the previous passphrase. */
   changedPassphrase?: true;
-  /** Its database server has only a dump, which the stored manifests do not list as a lack. */
+  /** Its database server has only a dump. Release 0.5.0 has not stored that as a lack. */
   hasOnlyDump?: true;
 }
 
@@ -176,7 +176,13 @@ export const SAMPLES: readonly Sample[] = [
         values: { 'dump/jobs-db-1/redis': /greeting.hello/ },
       },
       orders: { ...postgres(9), objects: 981 },
-      site: { backups: 1, version: 1, objects: 3, values: { 'mount/app/files/file': /^hello\n$/ } },
+      site: {
+        backups: 1,
+        hasOnlyDump: true,
+        version: 1,
+        objects: 3,
+        values: { 'mount/app/files/file': /^hello\n$/ },
+      },
     },
   },
   {

@@ -91,7 +91,9 @@ for (const sample of SAMPLES) {
           lacks.filter(({ cause }) => cause === 'dumpOnly').length,
           expected.hasOnlyDump ? expected.backups : 0,
         );
-        const needed = await findNeededData(backupFolder, name);
+        // A sample may have only some backups of its folder.
+        const vanished = () => Promise.resolve([]);
+        const needed = await findNeededData({ ...backupFolder, vanished }, name);
         if (typeof needed === 'string') assert.fail(needed);
         assert.equal(
           needed.size > 0,
