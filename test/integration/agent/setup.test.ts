@@ -104,11 +104,13 @@ describe('"agent start" with a stand-in for crontab', function () {
     const shown = (await reader.type('cluster-backup status; true')).replace(/\s+/g, ' ');
     const [, command = ''] =
       /not read as it is written.*? run "(.*?)"/.exec(shown) ?? assert.fail(shown);
-    await reader.type(command, [
+    const answers: Answer[] = [
       [/New passphrase.*: /, PW],
       [/again: /, PW],
       [/Type\s+yes/, 'yes'],
-    ]);
+    ];
+    // The line of the crontab still loads its own file.
+    await reader.type(command, answers, 4);
     const after = await reader.type('cluster-backup status; cluster-backup manage passphrase prod');
     assert.doesNotMatch(after, /is\s+written|previous\s+passphrase/);
     await writeFile(crontab(), lines);

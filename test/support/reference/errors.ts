@@ -50,7 +50,7 @@ ${BLOCKERS}`;
 }
 
 /** Returns the entries of all tables of errors. */
-export async function declaredErrors(): Promise<ErrorCode[]> {
+async function declaredErrors(): Promise<ErrorCode[]> {
   return (await readAreas()).flatMap(({ codes }) => codes);
 }
 

@@ -52,7 +52,12 @@ describe('An error in the editor', () => {
   });
 
   it('starts with the warning that a restore may have been applied', () => {
-    const unconfirmed = { code: 'consul.restoreUnconfirmed', fix: 'planRestore', message: 'A. B.', next: 'C.' } as const;
+    const unconfirmed = {
+      code: 'consul.restoreUnconfirmed',
+      fix: 'planRestore',
+      message: 'A. B.',
+      next: 'C.',
+    } as const;
     const { text, more } = errorMessage(unconfirmed);
     assert.match(text, /may have been applied/);
     assert.equal(more, 'A. B.');

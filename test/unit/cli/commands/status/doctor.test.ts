@@ -136,10 +136,7 @@ describe('status --deep, on whether a cluster could be restored today', () => {
     assert.ok(lineOf(out, 'restore').includes(OTHER_ID), out);
     assert.ok((await run(['manage', 'sheet'], world)).out.includes(headline));
     const table = await run(['status', '--offline'], world);
-    assert.match(
-      table.out,
-      new RegExp(`^prod +At risk +${OTHER_ID}`, 'm'),
-    );
+    assert.match(table.out, new RegExp(`^prod +At risk +${OTHER_ID}`, 'm'));
   });
 
   it('fails for a configuration without clusters', async () => {
