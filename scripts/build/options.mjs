@@ -53,5 +53,8 @@ export const forNode = {
   loader: asText,
   // Prefer ES modules, because UMD builds hide their `require` calls from the bundler.
   mainFields: ['module', 'main'],
-  alias: Object.fromEntries(LEFT_OUT.map((name) => [name, './scripts/build/leftOut.cjs'])),
+  alias: {
+    ...Object.fromEntries(LEFT_OUT.map((name) => [name, './scripts/build/leftOut.cjs'])),
+    bufferutil: './src/systems/kubernetes/connection/frameMask.ts',
+  },
 };

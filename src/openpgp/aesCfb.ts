@@ -3,8 +3,9 @@ import { createCipheriv, type Cipheriv } from 'node:crypto';
 const BLOCK_BYTES = 16;
 
 /**
- * Decrypts AES in CFB mode, about twice as fast as OpenSSL does. The key stream is the encryption of the encrypted
- * blocks. OpenSSL computes it block by block, but in ECB mode the processor works on several blocks at once.
+ * Decrypts AES in CFB mode in half the time of `createDecipheriv`, which saves over a CPU second for each GiB that is
+ * verified or restored. The key stream is the encryption of the encrypted blocks. OpenSSL computes it block by block,
+ * but in ECB mode the processor works on several blocks at once.
  */
 export class AesCfbDecipher {
   readonly #blockCipher: Cipheriv;

@@ -1,3 +1,5 @@
+// Desktop VS Code has no OCB. There, OpenPGP.js is about 100 times slower than gpg: a file of 1 GB from gpg 2.4 would
+// take 20 minutes to open, instead of 10 seconds.
 import { spawn } from 'node:child_process';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
