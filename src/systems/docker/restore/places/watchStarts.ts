@@ -43,6 +43,8 @@ interface Observation {
   failure?: string | undefined;
   /** A sentence about why an idle service's node refuses its tasks. */
   rejection?: string | undefined;
+  /** An idle container has ended with 0, and its restart policy repeats it. */
+  isRepeated?: boolean;
 }
 
 interface Watch {
@@ -55,6 +57,8 @@ interface Watch {
   startedAt: number | undefined;
   steadyMs: number;
   wasUnhealthy: boolean;
+  /** It ran before the restore and had never restarted, so it is not meant to end. */
+  wasSteady: boolean;
   last?: Observation & { since: number };
   /** When it was last seen waiting for its health check. */
   uncheckedAt?: number;
@@ -74,11 +78,16 @@ export async function watchStarts(
 ): Promise<AskPrograms> {
   const ids = Object.keys(mustRun).filter((id) => mustRun[id]);
   const wasUnhealthy = new Set(unhealthy);
+  const wasSteady = new Set<string>();
   let before: ReachedEngines | undefined;
   for (const user of users) {
-    if (user.id in mustRun || containerStateOf(user)?.running === false) continue;
+    const isDecided = user.id in mustRun;
+    if (isDecided && user.id.startsWith('service/')) continue;
+    if (containerStateOf(user)?.running === false) continue;
     before ??= await docker.reach(signal);
     const { state, failure, health } = await observe(before, user.id, signal);
+    if (state === 'running' && failure === undefined) wasSteady.add(user.id);
+    if (isDecided) continue;
     if (health === 'unhealthy') wasUnhealthy.add(user.id);
     if (state !== 'waiting' || failure === undefined) ids.push(user.id);
   }
@@ -113,6 +122,7 @@ export async function watchStarts(
         startedAt: startedAt?.get(id),
         steadyMs,
         wasUnhealthy: wasUnhealthy.has(id),
+        wasSteady: wasSteady.has(id),
       };
     });
     const decide = async (watch: Watch) => {
@@ -141,6 +151,8 @@ async function awaitAnswer(watch: Watch): Promise<RestoredAnswer | undefined> {
     const seen = await watch.look();
     const { state, start, health, failedCheck, failure = last?.failure } = seen;
     const now = performance.now();
+    if (seen.isRepeated && watch.wasSteady)
+      return no('It keeps ending with exit code 0: see its log.');
     // Swarm keeps only a few tasks, so rejected ones soon replace the one that has failed.
     if (state === 'idle') return failure && seen.rejection ? no(seen.rejection) : undefined;
     // The engine counts each restart, so a container without one has run since its start. When it became healthy is not known.
@@ -222,7 +234,7 @@ function observeContainer(container: unknown): Observation {
   }
   // A restart policy also repeats a program that is meant to end, but such a program has no health check.
   const keepsEnding = Status === 'restarting' && hasCheck(valueAt(container, 'Config'));
-  if (!ExitCode && !keepsEnding) return { state: 'idle' };
+  if (!ExitCode && !keepsEnding) return { state: 'idle', isRepeated: Status === 'restarting' };
   const failure = `It ended with exit code ${Number(ExitCode)}: see its log.`;
   return { state: Status === 'restarting' ? 'waiting' : 'crashed', failure };
 }

@@ -104,6 +104,19 @@ describe('The watch after a restore, on a mock of an engine', () => {
     assert.match(answer.text, /A task was rejected/);
   });
 
+  it('reports a container that keeps ending with 0 only if it never ended before the restore', async () => {
+    const worksAfter = async (RestartCount: number) => {
+      const looks = [{ State: { Status: 'running' }, RestartCount }];
+      const looping = { State: { Status: 'restarting', ExitCode: 0 } };
+      const docker = mockEngine(() => Promise.resolve(looks.shift() ?? looping));
+      const id = 'container/node1/web';
+      const data = { ...dataOf(id), users: [{ id }] } as unknown as PlannedData;
+      const askPrograms = await watchStarts(docker, data, context);
+      return (await askPrograms())[0]?.works;
+    };
+    assert.deepEqual([await worksAfter(0), await worksAfter(7)], ['no', undefined]);
+  });
+
   it('goes on for another container', async () => {
     assert.deepEqual(await watch(1, 'web'), { works: 'no', looks: 2 });
   });
