@@ -90,6 +90,8 @@ export interface KeptLoss {
   stored?: Inventory['stored'] | undefined;
   /** There may be backups that could not be listed. */
   hasUnlisted?: boolean | undefined;
+  /** That backup was restored after the last one that shows the loss. */
+  isRestoredSince?: boolean | undefined;
 }
 
 /** @param losses all have this cause, and agree in `isUnseen` and `hasConflicts` */
@@ -107,6 +109,18 @@ export function lossReason(
   const names = losses.map(({ loss }) => lossText(loss));
   const ids = [...new Set(losses.map(({ loss }) => loss.id))];
   const acknowledge = acknowledgeCause(cluster, ids, cause);
+  if (NEEDS_RESTORE.includes(cause) && losses.every(({ isRestoredSince }) => isRestoredSince)) {
+    // A second restore could overwrite newer data.
+    return {
+      code: 'emptied',
+      label: 'no backup since the restore',
+      text: `These were lost at the last backup: ${truncatedListText(names)}. Since then, you have restored backup ${truncatedListText(keptBackups(losses), 3)}.`,
+      ...fixedBy(advise`To see whether they are back, ${backUpAgain(name, mode)}.`, {
+        type: 'backUp',
+        mode,
+      }),
+    };
+  }
   const restores = NEEDS_RESTORE.includes(cause) && !isUnseen ? restoresOf(cause, losses) : [];
   const mayBeNormal = canBeNormal(cause) && !isUnseen;
   const keeps = restores.some(({ only }) => only)

@@ -193,13 +193,15 @@ function lostPlaces(
   cluster: ProtectedCluster,
   { backup: { inventory }, hasUnlisted }: Judged,
 ): Protection[] {
-  const renames = newestInventoried(backups)?.inventory.renames ?? [];
+  const newest = newestInventoried(backups);
+  const renames = newest?.inventory.renames ?? [];
   const losses = lossesOf(backups).map(({ loss, backup }) => ({
     loss,
     naming: backup && namingBetween(renames, Infinity, backup.created),
     keptIn: backup?.id,
     stored: backup?.inventory?.stored,
     hasUnlisted,
+    isRestoredSince: (backup?.restored ?? 0) > (newest?.created ?? Infinity),
   }));
   const absent = new Set(losses.flatMap(({ loss: { id } }) => (inventory?.stored[id] ? [] : id)));
   const quiet = losses.flatMap((kept): Protection[] => {
@@ -210,7 +212,7 @@ function lostPlaces(
     // The entry of a place stands for its databases too.
     return absent.has(id) && !absent.has(place) ? [{ ...entry, isGone: true }] : [];
   });
-  return [...alarmingPlaces(losses, cluster, newestInventoried(backups)?.inventory), ...quiet];
+  return [...alarmingPlaces(losses, cluster, newest?.inventory), ...quiet];
 }
 
 function alarmingPlaces(

@@ -152,6 +152,18 @@ describe('The backup of a new machine that is still empty', () => {
     assert.equal(newestRestorable(backupsOf([empty, copied(good)]), {}, NOW)?.id, good.manifest.id);
   });
 
+  it('advises a backup instead of a second restore, until that shows the loss again', () => {
+    const adviceAfter = (restored: Date) => {
+      const stored = { [ID]: { files: 1, bytes: 1 } };
+      const good = made(2, { inventory: { stored }, restored: restored.toISOString() });
+      const inventory = nextInventory({ stored: {}, isExcluded: () => false }, [good.manifest]);
+      const list = listOf(backupsOf([good, made(1, { inventory })]));
+      return verdictOf(list, { name: 'prod', key: 'prod' }, NOW).reasons[0]?.next ?? '';
+    };
+    assert.match(adviceAfter(NOW), /^To see whether .*"cluster-backup backup prod"/);
+    assert.match(adviceAfter(new Date(0)), /^Restore it with/);
+  });
+
   it('does not say that no backup is left while a location is not readable', () => {
     const good = made(2, { inventory: { stored: { [ID]: { files: 1, bytes: 1 } } } });
     const inventory = nextInventory({ stored: {}, isExcluded: () => false }, [good.manifest]);
