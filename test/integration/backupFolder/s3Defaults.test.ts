@@ -18,7 +18,7 @@ describe('A bucket without an endpoint in its address', function () {
   const attempt = (env: Record<string, string>): Promise<string> =>
     new Promise((resolve) => {
       const cli = join(repositoryRoot, 'dist', 'cli.js');
-      const args = ['--net', process.execPath, cli, 'list', '--at', 's3://backups/x'];
+      const args = ['--net', process.execPath, cli, 'list', '--copies', 's3://backups/x'];
       const keys = { AWS_ACCESS_KEY_ID: 'made-up', AWS_SECRET_ACCESS_KEY: 'made-up' };
       const options = {
         env: {

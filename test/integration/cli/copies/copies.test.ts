@@ -229,7 +229,7 @@ describe('Copies on the command line', function () {
       inBackupFolder.backups.map(({ manifest }) => manifest.id),
       [ids[2]],
     );
-    const kept = listed.parse(await at.json(['list', '--at', there]));
+    const kept = listed.parse(await at.json(['list', '--copies', there]));
     assert.deepEqual(
       kept.backups.map(({ manifest }) => manifest.id),
       [ids[2], ids[1]],
@@ -279,7 +279,7 @@ describe('Copies on the command line', function () {
       await way.close();
     }
     assert.ok(seen.size >= 7, [...seen].join('; '));
-    const { backups } = listed.parse(await at.json(['list', '--at', address(s3.endpoint)]));
+    const { backups } = listed.parse(await at.json(['list', '--copies', address(s3.endpoint)]));
     assert.deepEqual(
       backups.map(({ manifest }) => manifest.id),
       [id],
@@ -296,7 +296,7 @@ describe('Copies on the command line', function () {
     await create(one);
     await create(two);
     const newest = [await create(one), await create(two)];
-    const { backups } = listed.parse(await one.json(['list', '--at', there]));
+    const { backups } = listed.parse(await one.json(['list', '--copies', there]));
     assert.deepEqual(backups.map(({ manifest }) => manifest.id).sort(), newest.sort());
     const itself = await place('itself', { copies: ['./vault'] });
     assert.equal((await itself.run(['backup', 'prod'])).code, 4);
