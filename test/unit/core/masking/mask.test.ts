@@ -105,11 +105,11 @@ describe('The masker', () => {
       '"key" ',
       'Bearer ',
     ];
-    for (const unit of [...starts, ...units, ...more].filter(Boolean)) {
+    for (const unit of new Set([...starts, ...units, ...more].filter(Boolean))) {
       for (const start of ['', 'password: ["']) {
-        const ms = cpuMs(`${start}${unit.repeat(200_000 / unit.length)}@`);
-        // With a square, this takes many seconds.
-        assert.ok(ms < 1000, `${JSON.stringify(start + unit)}: ${ms} ms`);
+        const ms = cpuMs(`${start}${unit.repeat(100_000 / unit.length)}@`);
+        // With a square, this takes seconds.
+        assert.ok(ms < 500, `${JSON.stringify(start + unit)}: ${ms} ms`);
       }
     }
   });
