@@ -96,6 +96,8 @@ export function suiteNamed(name: string): Suite {
     env: {
       // Most servers are written in Go. They then collect garbage a third as often, and use more memory.
       GOGC: '300',
+      // Other jobs keep the cores busy, so further threads would only spin and wake each other.
+      GOMAXPROCS: '1',
       // A new schedule gets the machine's zone, and tests compare the configuration.
       TZ: 'UTC',
       ...(ON_NEWEST_ENGINE.includes(name) && { CLUSTER_BACKUP_TEST_ENGINE: 'newest' }),

@@ -8,14 +8,19 @@ import { mochaHooks } from '../support/setup';
 
 export type WorkerRequest = { file: string; timeoutSeconds: number } | 'end';
 
-/** Their tests are about clusters' data. The other suites, and all processes, derive keys as for users. */
+/** Their tests are about clusters' data and commands. The other suites, and all processes, derive keys as for users. */
 const WITH_QUICK_PASSPHRASES = [
+  'cli',
   'compose',
+  'consul',
   'databases',
+  'dcos',
+  'etcd',
   'incremental',
   'kubernetes',
   'nomad',
   'swarm',
+  'ucp',
   'upsun',
   'vault',
 ];
