@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { SMALL_LOG } from '../../programs/databases/postgres';
+import { execIn } from '../../programs/docker/exec';
 import { recordEngine } from '../../support/bystanders/docker';
 import { operationsOnCluster } from '../../support/bystanders/operations';
 import { combineRecorders, type Recording } from '../../support/bystanders/watch';
@@ -17,7 +19,7 @@ const WRITES =
 const PROJECT = `services:
   db:
     image: postgres:17
-    environment: { POSTGRES_PASSWORD: secret }
+    environment: { POSTGRES_PASSWORD: secret, POSTGRES_INITDB_ARGS: '${SMALL_LOG}' }
     volumes: ['db:/var/lib/postgresql/data']
   replica:
     image: postgres:17
@@ -62,7 +64,7 @@ UNION ALL SELECT 'roles/' || rolname, role::text FROM pg_authid role WHERE rolna
 
 function sqlIn(at: DatabaseMachine, container: string, database: string, text: string) {
   const client = ['psql', '-U', 'postgres', '-XAtq', '-d', database];
-  return at.machine.engine.docker('exec', container, ...client, '-c', text);
+  return execIn(at.machine.engine, container, ...client, '-c', text);
 }
 
 /** What the replica has is recorded below each path of the primary, because it must follow what a plan shows. */

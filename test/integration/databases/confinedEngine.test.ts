@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { SMALL_LOG } from '../../programs/databases/postgres';
 import { startEngine, type RunningEngine } from '../../programs/docker/engine';
 import { temporaryFolder } from '../../programs/folders';
 import { DatabaseMachine } from './support/databaseMachine';
@@ -9,7 +10,7 @@ import { sqlIn } from './support/postgres';
 const shopWith = (password: string) => `services:
   db:
     image: postgres:17
-    environment: { POSTGRES_PASSWORD: ${password} }
+    environment: { POSTGRES_PASSWORD: ${password}, POSTGRES_INITDB_ARGS: '${SMALL_LOG}' }
     volumes: ['db:/var/lib/postgresql/data']
 volumes: { db: {} }
 `;

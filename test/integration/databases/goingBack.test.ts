@@ -7,15 +7,8 @@ import type { RestoreRecord } from '../../../src/core/model/restoreRecord';
 import { useQuickResticKeys } from '../../programs/storage/restic';
 import { waitFor } from '../../programs/wait';
 import { DatabaseMachine } from './support/databaseMachine';
-import { sqlIn } from './support/postgres';
+import { SHOP_PROJECT, sqlIn } from './support/postgres';
 
-const PROJECT = `services:
-  db:
-    image: postgres:17
-    environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret }
-    volumes: ['db:/var/lib/postgresql/data']
-volumes: { db: {} }
-`;
 const DATABASE = 'dump/shop-db-1/postgres/shop';
 const TABLE = `${DATABASE}/customers`;
 const CREATE = 'CREATE TABLE customers (name text PRIMARY KEY)';
@@ -44,7 +37,7 @@ describe('Going back after a restore into a running PostgreSQL', () => {
   before(async () => {
     at = await DatabaseMachine.make('postgres:17');
     await at.configureIncremental();
-    await at.machine.up('shop', PROJECT);
+    await at.machine.up('shop', SHOP_PROJECT);
     await sql(`${CREATE}; INSERT INTO customers VALUES ('old'); CREATE TABLE orders (id int)`);
     backup = await at.backUp();
   });
@@ -146,7 +139,7 @@ describe('Going back after a restore into a running PostgreSQL', () => {
   });
 
   it('changes only the server that the restore went into', async () => {
-    await at.machine.up('staging', PROJECT);
+    await at.machine.up('staging', SHOP_PROJECT);
     const staging = (text: string) => sqlIn(at, 'staging-db-1')('shop', text);
     await staging(`${CREATE}; INSERT INTO customers VALUES ('staged')`);
     const restored = await at.restore(safety, '--into=staging', '--conflict=replace');

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { DatabaseMachine } from './support/databaseMachine';
-import { sqlIn } from './support/postgres';
+import { SHOP_VARIABLES, sqlIn } from './support/postgres';
 
 const PROJECT = `services:
   db:
     image: postgres:17
-    environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret }
+    environment: ${JSON.stringify(SHOP_VARIABLES)}
     volumes: ['db:/var/lib/postgresql/data']
   web:
     image: shell:1

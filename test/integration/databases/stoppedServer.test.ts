@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { DatabaseMachine } from './support/databaseMachine';
-import { sqlIn } from './support/postgres';
+import { SHOP_VARIABLES, sqlIn } from './support/postgres';
 
 const DB = 'shop-db-1';
 const STOPPED = /loaded while their servers are stopped/;
@@ -19,7 +19,7 @@ describe("A database that can't go into a running PostgreSQL", () => {
     at = await DatabaseMachine.make('postgres:17');
     const serviceOn = (volume: string) => ({
       image: 'postgres:17',
-      environment: { POSTGRES_USER: 'boss', POSTGRES_DB: 'shop', POSTGRES_PASSWORD: 'secret' },
+      environment: SHOP_VARIABLES,
       volumes: [`${volume}:/var/lib/postgresql/data`],
     });
     const services = { db: serviceOn('db'), other: serviceOn('other') };

@@ -13,11 +13,11 @@ const SHOP = `services:
     volumes: ['db:/var/lib/postgresql/data']
 volumes: { db: {} }
 `;
-/** Random bytes, of which a table with 1,000 rows has about 2 MB. */
+/** Bytes that can't be compressed, and differ in each table. 1,000 rows have about 2 MB. */
 const randomRows = (
   count: number,
-) => `SELECT id, (SELECT string_agg(uuid_send(gen_random_uuid()), '')
-  FROM generate_series(1, 110 + 0 * id)) AS bytes FROM generate_series(1, ${count}) id`;
+) => `SELECT id, (SELECT string_agg(sha512(salt || int4send(id * 27 + part)), '')
+  FROM generate_series(1, 27) part) AS bytes FROM uuid_send(gen_random_uuid()) salt, generate_series(1, ${count}) id`;
 const TABLES = `CREATE TABLE customers AS ${randomRows(100)};
   CREATE TABLE orders AS ${randomRows(30_000)};
   CREATE TABLE indexed AS SELECT id FROM generate_series(1, 1000) id;
@@ -43,6 +43,11 @@ describe('One table of a large PostgreSQL', () => {
     return said;
   }
 
+  async function shrinkLog(): Promise<void> {
+    for (const text of ['CHECKPOINT', 'SELECT pg_switch_wal()', 'CHECKPOINT'])
+      await sql('shop', text);
+  }
+
   before(async () => {
     at = await DatabaseMachine.make('postgres:17');
     await at.machine.up('shop', SHOP);
@@ -50,10 +55,10 @@ describe('One table of a large PostgreSQL', () => {
     await sql('shop', TABLES);
     await sql('shop', 'VACUUM indexed');
     await sql('postgres', 'CREATE DATABASE archive');
-    await sql('archive', `CREATE TABLE invoices AS ${randomRows(30_000)}`);
-    for (const text of ['CHECKPOINT', 'SELECT pg_switch_wal()', 'CHECKPOINT'])
-      await sql('shop', text);
+    await shrinkLog();
     inFile = await at.backUp();
+    await sql('archive', `CREATE TABLE invoices AS ${randomRows(30_000)}`);
+    await shrinkLog();
     await at.configureIncremental();
     incremental = await at.backUp();
   });

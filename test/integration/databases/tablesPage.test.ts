@@ -7,15 +7,8 @@ import { linesOf, printedBlock } from '../../support/printedCommands';
 import type { Answer } from '../cli/support/onTerminal';
 import { PageReader } from '../cli/support/pageReader';
 import { DatabaseMachine } from './support/databaseMachine';
-import { sqlIn } from './support/postgres';
+import { SHOP_PROJECT, sqlIn } from './support/postgres';
 
-const PROJECT = `services:
-  db:
-    image: postgres:17
-    environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret }
-    volumes: ['db:/var/lib/postgresql/data']
-volumes: { db: {} }
-`;
 const DUMP = 'dump/shop-db-1/postgres';
 const CUSTOMERS = `${DUMP}/shop/customers`;
 const CONFIRM: Answer[] = [[/confirm: /, 'shop']];
@@ -39,7 +32,7 @@ describe('The page about tables, with its commands as printed', function () {
 
   before(async () => {
     at = await DatabaseMachine.make('postgres:17');
-    await at.machine.up('shop', PROJECT);
+    await at.machine.up('shop', SHOP_PROJECT);
     await sql(`CREATE TABLE orders (id int PRIMARY KEY);
       INSERT INTO orders SELECT generate_series(1, 1000);
       CREATE TABLE customers (id int PRIMARY KEY, name text);
@@ -184,7 +177,7 @@ describe('The page about tables, with its commands as printed', function () {
   });
 
   it('restores a database into staging, and into its own server', async () => {
-    await at.machine.up('staging', PROJECT);
+    await at.machine.up('staging', SHOP_PROJECT);
     const inStaging = (text: string) => sqlIn(at, 'staging-db-1')('shop', text);
     await inStaging('SELECT 1');
     await followExample(

@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { loadDatabaseImages } from '../../programs/databases/images';
+import { SMALL_LOG } from '../../programs/databases/postgres';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
@@ -11,7 +12,7 @@ import { wipeEngine } from './support/swarmFixture';
 
 const DATABASE = [
   ...['service', 'create', '--detach', '--no-resolve-image', '--name', 'db'],
-  ...['--env', 'POSTGRES_PASSWORD=secret'],
+  ...['--env', 'POSTGRES_PASSWORD=secret', '--env', `POSTGRES_INITDB_ARGS=${SMALL_LOG}`],
   ...['--mount', 'type=volume,source=db,target=/var/lib/postgresql/data', 'postgres:17'],
 ];
 const ACCOUNTS = "SELECT count(*), md5(string_agg(n::text, ',' ORDER BY n)) FROM accounts";

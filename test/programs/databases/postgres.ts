@@ -15,6 +15,9 @@ const OTHERS = 'postgres initdb pg_ctl pg_amcheck pg_checksums pg_controldata pg
  */
 const SOCKET_LINK = '/Tmp';
 
+/** A value for POSTGRES_INITDB_ARGS. The default segments of 16 MB would be up to half of a small server's backup. */
+export const SMALL_LOG = '--wal-segsize=1 --no-sync';
+
 const prefixOf = (major: number): string => `/usr/lib/postgresql/${major}`;
 
 const programs = (major: number): Layer => ({

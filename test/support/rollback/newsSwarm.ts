@@ -5,6 +5,7 @@ import { CliWorkspace } from '../../integration/cli/support/cliWorkspace';
 import { loadDatabaseImages } from '../../programs/databases/images';
 import { minifluxImageFile } from '../../programs/databases/miniflux';
 import { type ImageStore, type RunningEngine, startEngine } from '../../programs/docker/engine';
+import { execIn } from '../../programs/docker/exec';
 import { type RunningRegistry, startRegistry } from '../../programs/docker/registry';
 import { noLog } from '../../programs/log';
 import { listServices, listTasks, runningTasksOf, waitUntilSettled } from './services';
@@ -93,7 +94,7 @@ export class NewsSwarm {
 
   /** Runs a command in a task of the service. */
   async exec(service: string, ...command: string[]): Promise<string> {
-    return this.engine.docker('exec', await this.containerOf(service), ...command);
+    return execIn(this.engine, await this.containerOf(service), ...command);
   }
 
   async containerOf(name: string): Promise<string> {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { importResticImage } from '../../../programs/storage/restic';
 import { DatabaseMachine } from '../support/databaseMachine';
-import { sqlIn, type Sql } from '../support/postgres';
+import { SHOP_VARIABLES, sqlIn, type Sql } from '../support/postgres';
 
 const DB = 'shop-db-1';
 const SHOP = `dump/${DB}/postgres/shop`;
@@ -14,7 +14,7 @@ const WRAPPED = `cd /usr/lib/postgresql/17/bin; mv postgres .postgres-wrapped;
 const PROJECT = `services:
   db:
     image: postgres:17
-    environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret }
+    environment: ${JSON.stringify(SHOP_VARIABLES)}
     entrypoint:
       - sh
       - -c

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { loadDatabaseImages, type DatabaseImage } from '../../../programs/databases/images';
 import type { RunningEngine } from '../../../programs/docker/engine';
+import { execIn } from '../../../programs/docker/exec';
 import { importResticImage } from '../../../programs/storage/restic';
 import { waitFor } from '../../../programs/wait';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
@@ -57,7 +58,7 @@ export class DatabaseMachine {
 
   /** Runs a script in a container. */
   exec(container: string, script: string): Promise<string> {
-    return this.machine.engine.docker('exec', container, 'sh', '-c', script);
+    return execIn(this.machine.engine, container, 'sh', '-c', script);
   }
 
   /** Returns the output of a script, as soon as it succeeds. */

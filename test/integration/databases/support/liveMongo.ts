@@ -9,6 +9,7 @@ import {
 import type { Extract } from '../../../../src/databases/liveEngine';
 import { FUNCTIONS, type Shell } from '../../../../src/databases/scripts';
 import { shellScript } from '../../../../src/text/script';
+import { execIn } from '../../../programs/docker/exec';
 import type { DatabaseMachine } from './databaseMachine';
 import { memoryExtract } from './memoryExtract';
 import { DB } from './serverTrials';
@@ -34,7 +35,7 @@ export function liveMongo(machineOf: () => DatabaseMachine) {
       const db = client.db('${database}'), c = (name) => db.collection(name);
       (async () => { ${statements} })().then((result) => console.log(JSON.stringify(result ?? null))).finally(() => client.close());`;
     return JSON.parse(
-      await machineOf().machine.engine.docker('exec', DB, '/opt/mongosh/node', '-e', program),
+      await execIn(machineOf().machine.engine, DB, '/opt/mongosh/node', '-e', program),
     );
   }
 

@@ -1,14 +1,36 @@
 import assert from 'node:assert/strict';
 import { shellWord } from '../../../../src/text/escape';
+import { SMALL_LOG } from '../../../programs/databases/postgres';
 import type { DatabaseMachine } from './databaseMachine';
+
+export const SHOP_VARIABLES = {
+  POSTGRES_USER: 'boss',
+  POSTGRES_DB: 'shop',
+  POSTGRES_PASSWORD: 'secret',
+  POSTGRES_INITDB_ARGS: SMALL_LOG,
+};
+
+/** A Compose project with only the server. */
+export const SHOP_PROJECT = `services:
+  db:
+    image: postgres:17
+    environment: ${JSON.stringify(SHOP_VARIABLES)}
+    volumes: ['db:/var/lib/postgresql/data']
+volumes: { db: {} }
+`;
 
 /** Runs SQL as a program does: over the network, with a password. It waits for the server. */
 export function sqlIn(at: DatabaseMachine, container: string, user = 'boss') {
   const client = (database: string) =>
     `PGPASSWORD=secret psql -h "$(hostname -i 2>/dev/null || echo 127.0.0.1)" -U ${user} -d ${shellWord(database)} -XAtq -v ON_ERROR_STOP=1`;
   return async (database: string, text: string): Promise<string> => {
-    await at.until(container, `${client('postgres')} -c 'SELECT 1'`);
-    return (await at.exec(container, `${client(database)} -c ${shellWord(text)}`)).trim();
+    const send = () => at.exec(container, `${client(database)} -c ${shellWord(text)}`);
+    const output = await send().catch(async (error: unknown) => {
+      if (/^ERROR: /m.test(String(error))) throw error;
+      await at.until(container, `${client('postgres')} -c 'SELECT 1'`);
+      return send();
+    });
+    return output.trim();
   };
 }
 

@@ -1,16 +1,8 @@
 import { importResticImage } from '../../../programs/storage/restic';
 import { DatabaseMachine } from './databaseMachine';
-import { sqlIn } from './postgres';
+import { SHOP_PROJECT, sqlIn } from './postgres';
 
 export const SHOP_DB = 'shop-db-1';
-
-const PROJECT = `services:
-  db:
-    image: postgres:17
-    environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret }
-    volumes: ['db:/var/lib/postgresql/data']
-volumes: { db: {} }
-`;
 
 /** Keeps a rehearsal from starting an engine of its own, which takes most of its time. */
 export const WITHOUT_DOCKERD = { PATH: '/nowhere' };
@@ -20,7 +12,7 @@ export async function startShopDatabase() {
   const at = await DatabaseMachine.make('postgres:17');
   // It measures the free space for a rehearsal.
   await importResticImage(at.machine.engine);
-  await at.machine.up('shop', PROJECT);
+  await at.machine.up('shop', SHOP_PROJECT);
   const sql = sqlIn(at, SHOP_DB);
   await sql(
     'shop',

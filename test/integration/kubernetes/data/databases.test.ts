@@ -3,6 +3,7 @@ import { truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { podSpecOf } from '../../../../src/systems/kubernetes/objects/pods';
 import type { JsonObject } from '../../../../src/systems/shared/jsonValues';
+import { SMALL_LOG } from '../../../programs/databases/postgres';
 import { waitFor } from '../../../programs/wait';
 import { type RunningKubernetes, sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import { ensureKubectl } from '../../../programs/kubernetes/programs';
@@ -47,7 +48,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
     const data = { PGDATA: '/var/lib/postgresql/data/own' };
     const container = {
-      env: postgresVariables(),
+      env: postgresVariables({ POSTGRES_INITDB_ARGS: SMALL_LOG }),
       envFrom: [{ configMapRef: { name: 'db' } }],
       volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql/data' }],
       securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },

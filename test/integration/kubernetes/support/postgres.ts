@@ -26,7 +26,8 @@ export function postgresIn(namespace: string, container: object = {}, pod: objec
               volumeMounts: [
                 { name: 'data', mountPath: '/var/lib/postgresql/data', subPath: 'pg' },
               ],
-              readinessProbe: { exec: { command: probe }, periodSeconds: 1, timeoutSeconds: 60 },
+              // Each probe starts a process in the container, for as long as the pod runs.
+              readinessProbe: { exec: { command: probe }, periodSeconds: 4, timeoutSeconds: 60 },
               ...container,
             },
           ],

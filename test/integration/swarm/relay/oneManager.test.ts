@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { loadDatabaseImages } from '../../../programs/databases/images';
+import { SMALL_LOG } from '../../../programs/databases/postgres';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { runInNode } from '../../../programs/docker/labNode';
 import { importRelayImage } from '../../../programs/docker/nodeImage';
@@ -21,7 +22,7 @@ const stackFile = (db: RunningEngine, web: RunningEngine, share: string) => `ver
 services:
   db:
     image: postgres:17
-    environment: { POSTGRES_PASSWORD: secret }
+    environment: { POSTGRES_PASSWORD: secret, POSTGRES_INITDB_ARGS: '${SMALL_LOG}' }
     volumes: ['db:/var/lib/postgresql/data', 'media:/media']
     deploy: { endpoint_mode: dnsrr, placement: { constraints: [node.hostname == ${db.hostname}] } }
   web:

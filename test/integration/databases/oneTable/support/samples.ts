@@ -1,6 +1,7 @@
 /* Each server with data from another project. Its container has the files in /samples, and a password in $PASSWORD. */
 import { shellWord } from '../../../../../src/text/escape';
 import type { DatabaseImage } from '../../../../programs/databases/images';
+import { SMALL_LOG } from '../../../../programs/databases/postgres';
 
 /** Shell scripts for the server's container. */
 interface Scripts {
@@ -72,7 +73,11 @@ export function postgresSample(): Sample {
     image: 'postgres:17',
     folder: '/var/lib/postgresql/data',
     table: 'contacts',
-    variables: (password) => ({ POSTGRES_PASSWORD: password, POSTGRES_DB: 'shop' }),
+    variables: (password) => ({
+      POSTGRES_PASSWORD: password,
+      POSTGRES_DB: 'shop',
+      POSTGRES_INITDB_ARGS: SMALL_LOG,
+    }),
     ready: sql('SELECT 1'),
     addClerk: `${client} -c "CREATE USER clerk PASSWORD '$PASSWORD'"`,
     fill: `${client} -f /samples/postgres.initial.sql && ${sql(`${ROUNDCUBE.fill}; GRANT SELECT ON contacts TO clerk`)}`,

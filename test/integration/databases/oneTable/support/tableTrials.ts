@@ -207,13 +207,15 @@ export function tableTrials(sample: Sample): void {
     console.log(`      killed at ${points.length} of ${killPoints.length} points`);
   });
 
-  it('comes back from an incremental, encrypted backup', async () => {
-    await at.configureIncremental();
-    const incremental = await at.backUp();
-    await at.exec(DB, sample.damage);
-    await at.restore(incremental, ...replace);
-    assert.equal(await state(), source);
-  });
+  // For PostgreSQL, goingBack and tableOfLargeServer show this.
+  if (sample.type !== 'postgres')
+    it('comes back from an incremental, encrypted backup', async () => {
+      await at.configureIncremental();
+      const incremental = await at.backUp();
+      await at.exec(DB, sample.damage);
+      await at.restore(incremental, ...replace);
+      assert.equal(await state(), source);
+    });
 
   it('goes into staging with its database, and staging keeps its passwords', async () => {
     await startProject(at, sample, 'staging');
