@@ -92,8 +92,13 @@ for (const sample of SAMPLES) {
           expected.hasOnlyDump ? expected.backups : 0,
         );
         // A sample may have only some backups of its folder.
-        const vanished = () => Promise.resolve([]);
-        const needed = await findNeededData({ ...backupFolder, vanished }, name);
+        const { knownIds } = backupFolder.records;
+        const vanished = await knownIds.vanished(name, await backupFolder.list(name));
+        await knownIds.acknowledge(
+          name,
+          vanished.map(({ id }) => id),
+        );
+        const needed = await findNeededData(backupFolder, name);
         if (typeof needed === 'string') assert.fail(needed);
         assert.equal(
           needed.size > 0,
