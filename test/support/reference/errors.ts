@@ -1,7 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ErrorTable, exitCode } from '../../../src/core/errors';
-import type { FixType } from '../../../src/core/fixAction';
 import { repositoryRoot } from '../../programs/folders';
 import { BLOCKERS } from './blockers';
 import { contents, prose } from './markdown';
@@ -11,7 +10,6 @@ interface ErrorCode {
   exit: number;
   happened: string;
   next: string;
-  fix: FixType | undefined;
 }
 
 interface Area {
@@ -49,11 +47,6 @@ ${sections.join('\n')}
 ${BLOCKERS}`;
 }
 
-/** Returns the entries of all tables of errors. */
-async function declaredErrors(): Promise<ErrorCode[]> {
-  return (await readAreas()).flatMap(({ codes }) => codes);
-}
-
 async function readAreas(): Promise<Area[]> {
   const areas = new Map<string, Area>();
   for (const file of sources()) {
@@ -76,7 +69,6 @@ async function readAreas(): Promise<Area[]> {
           exit: exitCode(error.category),
           happened: said(what, `${file}: "${reason}"`),
           next: error.next,
-          fix: error.fix,
         });
       }
     }
