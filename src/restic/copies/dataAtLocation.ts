@@ -114,7 +114,7 @@ export class DataAtLocation implements CopiedData {
     const made = [...files, ...listing.copies.map(({ backup }) => backup)].map(
       ({ manifest }) => manifest,
     );
-    const own = [lineage?.machine, ...formerIdentities(lineage?.machine, made)];
+    const own = [lineage.machine, ...formerIdentities(lineage.machine, made)];
     for (const copied of repositories.all()) {
       const inFolder = files
         .map(({ manifest }) => manifest)

@@ -106,7 +106,7 @@ async function pickCluster(
   const isTaken = (name: string) =>
     store.entriesOn(machine).some(({ config }) => config.name === name);
   const items = clusters.map((found) => {
-    const { name, system, backups, machines = [] } = found;
+    const { name, system, backups, machines } = found;
     const madeBy = machines.map((maker) => ` · ${maker.name}`).join('');
     const newest = timeText(backups[0]?.created ?? 0);
     return {

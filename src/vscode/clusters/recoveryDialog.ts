@@ -62,7 +62,7 @@ export function recoveryDialog(
   ];
   const more = [
     [...fieldLines({ ...others, ...rules }), `Backup folder: ${config.backupFolder}`].join('\n'),
-    found.machines?.[0] && `The newest backup was made by ${found.machines[0].name}.`,
+    found.machines[0] && `The newest backup was made by ${found.machines[0].name}.`,
     stored !== undefined && `The configuration is from ${timeText(stored.written)}.`,
     schedules.length > 0 && 'The schedules wait until the cluster is restored.',
     [`${count} at ${locationText(at)}:`, ...backups].join('\n'),

@@ -2,12 +2,7 @@
  * An engine can't list a folder, but only send it with all its content. So many paths of a folder are read with one
  * request, which is given up when the other files in it would cost more than a request for each path.
  */
-import {
-  EMPTY_NAME,
-  parentFolders,
-  parentName,
-  type RawName,
-} from '../../../core/util/fileName';
+import { EMPTY_NAME, parentFolders, parentName, type RawName } from '../../../core/util/fileName';
 import type { TarEntry } from '../../../archives/tar/tarHeaders';
 
 /** Four files with their SQLite logs. */

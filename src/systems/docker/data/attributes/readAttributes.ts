@@ -1,11 +1,6 @@
 import type { Readable } from 'node:stream';
 import * as z from 'zod';
-import {
-  childName,
-  EMPTY_NAME,
-  latin1ToRaw,
-  type RawName,
-} from '../../../../core/util/fileName';
+import { childName, EMPTY_NAME, latin1ToRaw, type RawName } from '../../../../core/util/fileName';
 import { messageOf, throwIfCancelled } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import { parseJson } from '../../../../core/util/parseJson';

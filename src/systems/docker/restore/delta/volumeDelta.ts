@@ -1,10 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import {
-  EMPTY_NAME,
-  parentName,
-  type RawName,
-  rawToBytes,
-} from '../../../../core/util/fileName';
+import { EMPTY_NAME, parentName, type RawName, rawToBytes } from '../../../../core/util/fileName';
 import {
   describeEntryDifferences,
   EntryStateReader,

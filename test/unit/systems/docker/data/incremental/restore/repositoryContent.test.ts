@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import {
-  EMPTY_NAME,
-  latin1ToRaw,
-  textToRaw,
-} from '../../../../../../../src/core/util/fileName';
+import { EMPTY_NAME, latin1ToRaw, textToRaw } from '../../../../../../../src/core/util/fileName';
 import type { DataContent } from '../../../../../../../src/core/model/incrementalData';
 import type { DataReader } from '../../../../../../../src/core/ports';
 import { listChildren } from '../../../../../../../src/restic/read/trees';
