@@ -9,6 +9,8 @@ SELECT unnest(ARRAY['setting.encoding', 'setting.collate', 'setting.ctype']),
   unnest(ARRAY[pg_encoding_to_char(encoding), datcollate, datctype]::text[]) FROM pg_database WHERE datname = 'template0';
 SELECT 'setting.database_folders', oid || ' ' || translate(datname, E'\t\r\n', '   ') FROM pg_database ORDER BY oid LIMIT 500;
 SELECT 'setting.checksums', current_setting('data_checksums');
+-- In MB, if it was chosen. Before version 11 it can't be, and has another unit.
+SELECT 'setting.segment', setting::bigint >> 20 FROM pg_settings WHERE name = 'wal_segment_size' AND unit = 'B' AND setting <> '16777216';
 SELECT 'setting.libraries', current_setting('shared_preload_libraries');
 -- All that the user has set, except what ties a server to its machine or to other servers. Categories are translated.
 -- A replica does not start with fewer connections or workers than its primary.

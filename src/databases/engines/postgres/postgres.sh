@@ -10,7 +10,7 @@
 # Each call sets those that it needs.
 : "${pid=}" "${as=}" "${run=}" "${lenient=}" "${text=}" "${database=}" "${target=}" "${source_run=}" "${is_scratch=}"
 : "${setting_superuser=}" "${setting_encoding=}" "${setting_collate=}" "${setting_ctype=}" "${setting_checksums=}"
-: "${setting_libraries=}" "${setting_conf=}"
+: "${setting_libraries=}" "${setting_conf=}" "${setting_segment=}"
 
 sql() { $as psql -XAtqw -F '	' -v ON_ERROR_STOP=1 "$@"; }
 each_database() {
@@ -163,6 +163,8 @@ create() {
   enter
   new=$data/cluster-backup.new
   [ "$setting_checksums" = on ] && set -- --data-checksums
+  # The kept postgresql.conf has a min_wal_size for this size, and no server starts if that is less than two segments.
+  [ -z "$setting_segment" ] || set -- "$@" --wal-segsize="$setting_segment"
   initdb -D "$new" -N -A trust -U "$setting_superuser" -E "$setting_encoding" --locale=C \
     --lc-collate="$setting_collate" --lc-ctype="$setting_ctype" "$@" >/dev/null || return
   # An image adds this line only at its own first start.
