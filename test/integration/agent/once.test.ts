@@ -149,7 +149,7 @@ describe('The agent with --once', function () {
       const again = await once();
       assert.equal(again.code, 1);
       assert.match(again.err, /1 notification of .*prod.* could not be delivered/);
-      assert.match((await at.run(['status'])).out, /notification not delivered/);
+      assert.match((await at.run(['status'])).out, /1 notification could not be delivered/);
       const notified = await at.run(['manage', 'notify'], { CHAT: `${receiver.origin}/told` });
       assert.equal(notified.code, 0, notified.err);
       assert.deepEqual(
