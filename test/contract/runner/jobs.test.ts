@@ -34,7 +34,12 @@ describe('The jobs of the test runner', () => {
     const paths = ['test/integration/consul/roundTrip.test.ts', 'test/integration/releases/'];
     assert.deepEqual(
       findJobs(jobs, paths).map(({ name }) => name),
-      ['consul/roundTrip', 'releases/dumpOnly', 'releases/storedSamples'],
+      [
+        'consul/roundTrip',
+        'releases/dumpOnly',
+        'releases/storedSamples',
+        'releases/storedSchedules',
+      ],
     );
   });
 

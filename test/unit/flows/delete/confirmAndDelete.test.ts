@@ -73,7 +73,10 @@ describe('Deleting backups', () => {
   });
 
   it('shows the warnings before the question in a terminal, even with --quiet', async () => {
-    const { err } = await run(['delete', ID, '--quiet'], { backups: [backup()], typed: 'no' });
+    const { err } = await run(['manage', 'delete', ID, '--quiet'], {
+      backups: [backup()],
+      typed: 'no',
+    });
     assert.match(err, /This is the last backup[^]*Type EAYA38 to confirm/);
   });
 });

@@ -20,7 +20,14 @@ const weekly = { every: '1w' };
 
 function recover(fields: object, isTest = false) {
   const backups = [{ id: 'A', created: Date.now(), bytes: 2000 }];
-  const found = { name: 'shop', system: 'docker', backups, restorable: 'A' } as ClusterAtLocation;
+  const machines: ClusterAtLocation['machines'] = [];
+  const found = {
+    name: 'shop',
+    system: 'docker',
+    backups,
+    machines,
+    restorable: 'A',
+  } as ClusterAtLocation;
   const entry = { system: 'docker', host: 'unix:///run/shop.sock', databases: true, ...fields };
   const stored = storedConfigurationSchema.parse({
     version: 1,
