@@ -102,7 +102,7 @@ describe('the layers', () => {
         assert.ok(!forbidden.has(name), `${file} imports ${name}`);
         const isModule = !name.includes('/') || builtinModules.includes(name.replace('node:', ''));
         assert.ok(
-          isModule || /^(core\/|text\/|node:|chrono-node\/|@exodus\/bytes\/)/.test(name),
+          isModule || /^(core\/|text\/|node:|chrono-node\/|semver\/|@exodus\/bytes\/)/.test(name),
           `${file} imports ${name}`,
         );
       }

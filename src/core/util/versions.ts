@@ -1,14 +1,14 @@
-// Not semver's `coerce`: it would load with `status` and the extension's activation, which tests keep small.
+import coerce from 'semver/functions/coerce.js';
+import SemVer from 'semver/classes/semver.js';
 
-/** Takes the first numbers in a text, without a suffix such as `+ent`. A missing number counts as 0. */
-function versionIn(text = '') {
-  const [, major = 0, minor = 0, patch = 0] = /(\d+)(?:\.(\d+))?(?:\.(\d+))?/.exec(text) ?? [];
-  return { major: Number(major), minor: Number(minor), patch: Number(patch) };
-}
+const NO_VERSION = new SemVer('0.0.0');
 
-/** Below 0 if the first version is older. */
+/** Takes the first numbers in a text, without a suffix such as `+ent`. `loose` accepts Docker's 18.09. */
+const versionIn = (text: string | undefined) => coerce(text, { loose: true }) ?? NO_VERSION;
+
+/** Below 0 if the first version is older. A missing number counts as 0. */
 export function compareVersions(a: string | undefined, b: string | undefined): number {
-  return Math.sign(compareMinorVersions(a, b) || versionIn(a).patch - versionIn(b).patch);
+  return versionIn(a).compareMain(versionIn(b));
 }
 
 /** As `compareVersions`, but without the patch version. */
