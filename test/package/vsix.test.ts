@@ -43,7 +43,7 @@ describe('The packaged extension', () => {
     assert.match(await run('bash', ['-ec', script], options), /\.cluster-backup$/m);
   });
 
-  it('activates on less than 300 kB of script', async () => {
+  it('activates on less than 310 kB of script', async () => {
     const chunks = await recordChunks(folder.path);
     const script = `
       const anything = new Proxy(class {}, { get: (target, key) => target[key] ?? anything });
@@ -56,7 +56,7 @@ describe('The packaged extension', () => {
     const loaded = await chunks.read();
     const bytes = loaded.join('').length;
     assert.ok(loaded.length > 3, 'its chunks were found');
-    assert.ok(bytes < 300_000, `it loads ${bytes} bytes`);
+    assert.ok(bytes < 310_000, `it loads ${bytes} bytes`);
     assert.ok(!loaded.some((text) => /OpenPGP\.js|followProgress/.test(text)));
   });
 

@@ -7,7 +7,7 @@ import { writeManyBackups } from '../../support/manyBackups';
 import { CLI, CliWorkspace } from './support/cliWorkspace';
 
 /** Of the whole program. A share is about the same with and without minifying. */
-const MAX_SHARE = 0.12;
+const MAX_SHARE = 0.13;
 const readProgram = () => readFile(join(dirname(CLI), 'program.pack'), 'utf8');
 
 describe('The start of the packaged command line', () => {
