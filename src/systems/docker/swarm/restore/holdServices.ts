@@ -22,6 +22,8 @@ import { swarmErrors } from '../../errors';
 export const HOLDER = 'restore';
 /** The states of containers that are not running and will not run again. */
 const ENDED_STATES = new Set(['created', 'exited', 'dead']);
+/** A node that has been given a task may still start it, until the node reports its end. */
+const TASK_ON_A_NODE = /^(assigned|accepted|preparing|ready|starting|running)$/;
 
 export function serviceUser({ id, name, value }: Definition, places: string[]): PlaceUser {
   const state: ServiceState = { service: textAt(value, 'ID') ?? '', name };
@@ -54,7 +56,7 @@ async function haveEnded(reached: ReachedEngines, service: string, signal: Abort
   const manager = managerOf(reached);
   const tasks = (await unlessNotFound(listTasks(manager, signal, service))) ?? [];
   if (tasks.some(({ DesiredState }) => /^(running|ready)$/.test(DesiredState ?? ''))) return false;
-  const active = tasks.filter(({ Status }) => /^(starting|running)$/.test(Status?.State ?? ''));
+  const active = tasks.filter(({ Status }) => TASK_ON_A_NODE.test(Status?.State ?? ''));
   if (active.length > 0) {
     // A node that is down never reports the end of its tasks.
     const nodes = await callEngine(
