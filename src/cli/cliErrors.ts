@@ -92,7 +92,7 @@ export const EXIT_MEANINGS: Readonly<Record<keyof typeof EXIT, string>> = {
   refused:
     'Refused because of a damaged backup, a blocker, a lock or a missing secret. Nothing was changed. With `--dry-run`: the plan is blocked, or a chosen object can’t be written.',
   incomplete:
-    'Done, but the message names something that is missing, inconsistent or does not work. `status`: a cluster is at risk, not restorable or unknown. `repair`: a problem is left.',
+    'Done, but the message names something that is missing, inconsistent or does not work. `status`: a cluster is at risk, not restorable or unknown. `repair`: a problem is left. `list`: there may be more backups than it could read.',
   cancelled: 'Cancelled by a signal, or not confirmed. A running agent stops with 0.',
   killed:
     'A file operation did not respond, such as on a disconnected share, so the process killed itself. The message has the code that it would have had.',

@@ -10,6 +10,7 @@ import {
 import { earlierDownload } from '../../core/backups/platformBackups';
 import { isHostedByDefault } from '../../core/backups/hostedPolicy';
 import type { Cli, WithCli } from '../cli';
+import { EXIT } from '../cliErrors';
 import {
   findHostedBackup,
   type FoundHosted,
@@ -92,6 +93,7 @@ export async function printHostedBackups(cli: Cli, name: string, options: ListOp
     });
   } else out.note(all.length > 0 ? `None of the ${all.length} backups matches.` : 'No backups.');
   for (const warning of warnings) out.warn(warning);
+  if (warnings.length > 0) cli.outcome.exit = EXIT.incomplete;
   for (const note of backups.flatMap(unusableReasons)) out.note(note);
 }
 

@@ -9,7 +9,7 @@ import { backupsTable } from '../../sheets/backupsTable';
 import { hostedTable } from '../../sheets/hosted';
 import { counted, truncatedListText } from '../../text/figures';
 import type { WithCli, Cli } from '../cli';
-import { cliErrors } from '../cliErrors';
+import { cliErrors, EXIT } from '../cliErrors';
 import { requireCluster, assertAllClustersValid } from '../configuration';
 import {
   failureOf,
@@ -165,6 +165,8 @@ async function printBackups(cli: Cli, name: string | undefined, options: Options
     if (isKnown && !mayHaveHosted) out.note('No backups.');
   }
   for (const list of await platforms) printHostedList(cli, list);
+  const mayLackHosted = (await platforms).some(({ error, warnings }) => error ?? warnings?.length);
+  if (unknown.length > 0 || mayLackHosted) cli.outcome.exit = EXIT.incomplete;
   if (name === undefined) assertAllClustersValid(out, configuration);
   const failure =
     lists.map(failureOf).find(Boolean) ?? (all.length === 0 ? problems[0]?.error : undefined);
@@ -228,6 +230,7 @@ async function printCopies(
     .slice(0, options.limit);
   const files = copies.map(({ files: [file] }) => file);
   const problems = location.problems();
+  if (problems.length > 0) cli.outcome.exit = EXIT.incomplete;
   const pathLines = (list: readonly { path: string }[], indent = '  ') =>
     list.map(({ path }) => `${indent}${path}\n`).join('');
   out.document({

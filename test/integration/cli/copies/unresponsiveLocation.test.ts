@@ -75,7 +75,8 @@ describe('A copy location that never responds', function () {
       copies: [`s3://box?endpoint=http://127.0.0.1:${port}`],
     };
     await at.configure({ prod, staging: prod });
-    const { out, err } = await at.run(['list']);
+    const { code, out, err } = await at.run(['list']);
+    assert.equal(code, 4, err);
     assert.equal(err.match(/are not known: .* did not respond within 10 seconds/g)?.length, 1, err);
     assert.doesNotMatch(out + err, /No backups/);
   });

@@ -11,7 +11,7 @@ describe('backups that can’t be read', () => {
 
   it('are listed with the reason in --json', async () => {
     const { code, out } = await run(['list', '--json'], { backups: [backup()], problems });
-    assert.equal(code, 0);
+    assert.equal(code, 4);
     const { backups, unreadable } = JSON.parse(out) as Record<string, unknown[]>;
     assert.equal(backups?.length, 1);
     const { category, next } = problems[0]?.error ?? {};

@@ -170,7 +170,7 @@ describe('list and show on a platform', () => {
   it('warn about environments that could not be listed', async () => {
     const listing = { backups: [ready], warnings: ['stage was not reached.'] };
     const { out, err, code } = await run(['list', 'prod', '--platform'], world({ listing }));
-    assert.equal(code, 0);
+    assert.equal(code, 4);
     assert.match(err, /Warning: stage was not reached\./);
     assert.match(out, /aaaaaa1111/);
   });
@@ -486,12 +486,12 @@ describe('backups on a platform, in the general commands', () => {
     assert.equal(paramsOfCall(quiet, 'listHosted'), undefined);
   });
 
-  it('do not make the list fail if they cannot be loaded', async () => {
+  it('leave the others listed if they cannot be loaded, and the command ends with 4', async () => {
     const world = both();
     const failure = coreErrors.unexpected({ message: 'No route.' });
     world.operations = { ...world.operations, listHosted: () => Promise.reject(failure) };
     const { out, err, code } = await run(['list'], world);
-    assert.equal(code, 0);
+    assert.equal(code, 4);
     assert.match(out, /^ID .*\n01M/);
     assert.match(err, /Not listed: .*"prod".* over there.* No route\./);
     const json = await run(['list', '--json'], world);
