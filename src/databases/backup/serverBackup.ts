@@ -103,15 +103,17 @@ export class ServerBackup {
     if (wantsDump && dumpProblem === undefined)
       this.dump = new DatabaseStream(this, '', this.database, outputOf('dump'));
     if (!this.database.hasFiles) this.copy = this.dump;
-    // With the protocol, the server's moment would come after the other files of its place. MariaDB's copy delays commits.
+    // MariaDB's copy delays commits.
     else if (found.canCopy && !isPausedAnyway && (log ? found.sharesPlace : mayPause)) {
       // The image looks at this file before it starts the server, and not every copy has it.
       const files = this.database.files.filter((name) => !name.endsWith('_upgrade_info'));
       const record = logRecord(log ? LOG_TYPES.postgres : LOG_TYPES.mariadb, this.database, files);
       if (this.database.settings['binlog']) record.warnings = [NO_BINARY_LOGS];
       this.copy = new DatabaseStream(this, LOG_ENDINGS.withFiles, record, outputOf('copy_files'));
-    } else if (log && !isPausedAnyway)
+    } else if (log && !isPausedAnyway && !found.sharesPlace) {
+      // The server's moment comes after the files of its place, so a row could name an upload there that was not read.
       this.#protocol = new PostgresBackup(access, this.database, log, context);
+    }
     this.logs = (this.#protocol?.parts ?? []).map(
       ({ ending, database, read }) => new DatabaseStream(this, ending, database, read),
     );

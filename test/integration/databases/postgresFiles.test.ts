@@ -122,8 +122,8 @@ describe('A PostgreSQL in the volume of its uploads', () => {
   db:
     image: postgres:17
     environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret, PGDATA: /uploads/db }
-    volumes: ['all:/uploads']
-volumes: { all: {} }
+    volumes: ['all:/uploads', 'old:/old']
+volumes: { all: {}, old: {} }
 `,
     );
     const sql = sqlIn(at, DB);
@@ -138,6 +138,21 @@ volumes: { all: {} }
       (await at.cli.run(['verify', backup, '--restore'])).out,
       /shop-db-1: started from/,
     );
+    await at.machine.lose();
+    assert.doesNotMatch(await at.restore(backup), /Loaded from a dump/);
+    await at.exec(DB, `[ -f /uploads/${await sql('shop', 'SELECT max(n) FROM uploads')} ]`);
+  });
+
+  it('has each upload also with a tablespace in another volume', async () => {
+    const sql = sqlIn(at, DB);
+    await at.exec(DB, 'chown postgres /old; rm /uploads/[0-9]*');
+    await sql('shop', `CREATE TABLESPACE old LOCATION '/old'`);
+    await sql('shop', 'DROP TABLE uploads; CREATE TABLE uploads (n int) TABLESPACE old');
+    await startUploads(at);
+    await at.until(DB, '[ -f /uploads/2 ]');
+    await at.configure({});
+    const backup = await at.backUp();
+    assert.deepEqual(await reasonsOf(at), []);
     await at.machine.lose();
     assert.doesNotMatch(await at.restore(backup), /Loaded from a dump/);
     await at.exec(DB, `[ -f /uploads/${await sql('shop', 'SELECT max(n) FROM uploads')} ]`);

@@ -72,6 +72,14 @@ describe('The backup of a database server', () => {
     assert.deepEqual([leftOut.includes('pg_wal'), leftOut.includes('base')], [true, false]);
   });
 
+  it("never takes a moment after the uploads in the server's own volume", async () => {
+    const withUploads = () =>
+      serverBackupOf('postgres', { ...WITH_LOG, sharesPlace: true }, SESSION);
+    assert.equal(withUploads().needsPause, true);
+    assert.equal((await backUp(withUploads(), { isStill: true })).result.state, 'paused');
+    assert.deepEqual((await backUp(withUploads())).result.loads, ['dump/db/postgres']);
+  });
+
   it('only warns of a failed dump if the files are safe', async () => {
     const { result, warnings } = await backUp(serverBackupOf('postgres', WITH_LOG, SESSION), {
       failing: ['dump'],
