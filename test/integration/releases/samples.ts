@@ -210,12 +210,12 @@ export const SAMPLES: readonly Sample[] = [
     },
   },
   {
-    name: '1.0.0-formats-12-and-13',
+    name: '2.0.0-formats-12-and-13',
     activities: 0,
     clusters: { shop: withoutLogs(12), large: withoutLogs(13) },
   },
   {
-    name: '1.0.0-format-14',
+    name: '2.0.0-format-14',
     activities: 0,
     clusters: {
       prod: {
