@@ -57,7 +57,7 @@ describe('The command line against the mock of DC/OS', function () {
   const create = async (label: string) =>
     hostedOutputSchemas.create.parse(await json(['backup', 'prod', '--label', label])).hosted;
 
-  it('reports in doctor a platform without backups, with the command that makes one', async () => {
+  it('reports in "status --deep" a platform without backups, with the command that makes one', async () => {
     const found = await runDoctor(at);
     assert.equal(found('backups').state, 'bad');
     assert.match(found('rehearsal').message, /can't be rehearsed/);
@@ -233,11 +233,7 @@ describe('The command line against the mock of DC/OS', function () {
 
   for (const [name, args, line] of [
     ['a backup', ['backup', 'prod', '--label', 'cut-off'], CREATE],
-    [
-      'a restore',
-      ['hosted', 'restore', 'prod', 'good-day', '--yes', '--no-safety-backup'],
-      RESTORE,
-    ],
+    ['a restore', ['restore', 'good-day', '--to', 'prod', '--yes', '--no-safety-backup'], RESTORE],
   ] as const) {
     it(`sends no request twice if killed during ${name}, and the next run reports its state`, async () => {
       server.addBackup('good-day');

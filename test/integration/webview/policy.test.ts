@@ -202,7 +202,9 @@ describe('The form of a cluster’s policy in a browser @repeatable', function (
   });
 
   it('opens the settings if a restored field is not valid', async () => {
-    await show(shownPolicy({ draft: JSON.stringify({ lines: { timeZone: 'Nowhere' } }) }));
+    await show(
+      shownPolicy({ draft: JSON.stringify({ cluster: { lines: { timeZone: 'Nowhere' } } }) }),
+    );
     await screen.page.getByText('Unknown time zone.').waitFor();
   });
 
