@@ -24,6 +24,8 @@ export interface SampleCluster {
   changedPassphrase?: true;
   /** Its database server has only a dump. Release 0.5.0 has not stored that as a lack. */
   hasOnlyDump?: true;
+  /** Its platform stores backups too. It can't be reached, so `list` ends with 4. */
+  hasPlatform?: true;
 }
 
 export interface Sample {
@@ -69,6 +71,12 @@ const withoutLogs = (version: number): SampleCluster => ({
   version,
   objects: 2,
   values: { 'volume/node1/data/rows': /^saved\n$/ },
+});
+const withSecret = (version: number): SampleCluster => ({
+  backups: 1,
+  version,
+  objects: 6,
+  values: { 'volume/node1/data/file': /^hello\n$/, 'secret/key': /"Value": "a value"/ },
 });
 const otherTypes: Record<string, SampleCluster> = {
   apps: {
@@ -223,6 +231,34 @@ export const SAMPLES: readonly Sample[] = [
         version: 14,
         objects: 2,
         values: { 'kv/app/a': /^newer$/, 'config/service-defaults/web': /"grpc"/ },
+      },
+    },
+  },
+  {
+    name: '2.0.0',
+    activities: 12,
+    clusters: {
+      prod: { backups: 1, version: 1, objects: 13, values: { 'kv/app/key9': /^value 9$/ } },
+      shop: withSecret(12),
+      large: withSecret(3),
+      mke: { backups: 1, version: 1, objects: 23 },
+      dcos: {
+        backups: 1,
+        version: 1,
+        objects: 2,
+        hasPlatform: true,
+        values: { 'marathonApp//shop': /\.\/serve/ },
+      },
+      site: {
+        backups: 1,
+        version: 1,
+        objects: 4,
+        hasPlatform: true,
+        hasOnlyDump: true,
+        values: {
+          'mount/app/private/file': /^hello\n$/,
+          'dump/postgresql/main': /^COPY public\.orders .*\n(?:\d+\n){300}\\\.$/m,
+        },
       },
     },
   },

@@ -107,7 +107,9 @@ for (const sample of SAMPLES) {
       });
 
       it(`has intact backups of "${name}", with their objects and values`, async () => {
-        const { backups } = listSchema.parse(await cli.json(['list', name]));
+        const listed = await cli.run(['list', name, '--json']);
+        assert.equal(listed.code, expected.hasPlatform ? 4 : 0, listed.err);
+        const { backups } = listSchema.parse(JSON.parse(listed.out));
         const ids = backups.map(({ manifest }) => manifest.id);
         assert.deepEqual(
           backups.map(({ manifest }) => manifest.version),
