@@ -31,6 +31,7 @@ describe('Notifications in a window @repeatable', () => {
   let services: Services;
   let count = 0;
   let name: string;
+  let cluster: object;
   let focused: boolean;
   let memory: Map<string, unknown>;
   const made: ProblemNotifier[] = [];
@@ -41,19 +42,19 @@ describe('Notifications in a window @repeatable', () => {
       origin,
       check,
     });
-  const cluster = {
-    system: 'consul',
-    address: 'unix:///nobody/consul.sock',
-    backupFolder: './vault',
-    policy,
-  };
 
   before(async () => {
     services = await activatedServices();
   });
   beforeEach(() => {
-    // All tests share the activity log, so each needs its own cluster name.
+    // All tests share the activity log. With the same address, a new name would be a renamed cluster.
     name = `noticed${++count}`;
+    cluster = {
+      system: 'consul',
+      address: `unix:///nobody/${name}.sock`,
+      backupFolder: './vault',
+      policy,
+    };
     focused = true;
     memory = new Map();
   });

@@ -142,7 +142,7 @@ describe('A policy in the editor @repeatable', () => {
       await until('its row says so', () => /pinned/.test(String(item().description)));
       assert.match(item().contextValue ?? '', /\+pinned/);
       assert.equal((item().iconPath as vscode.ThemeIcon).id, 'pinned');
-      assert.match(tooltip(item()), /Kept/);
+      assert.match(tooltip(item()), /Why it is not deleted/);
 
       ui = scriptedUi({});
       services.ui = ui;
@@ -215,7 +215,7 @@ describe('A policy in the editor @repeatable', () => {
       const item = tree.getTreeItem(row(made.id));
       assert.match(item.label as string, /^Verification overdue: /);
       assert.match(tooltip(item), /Origin \| scheduled; every hour/);
-      assert.match(tooltip(item), /Kept \| /);
+      assert.match(tooltip(item), /not deleted \| /);
       const head = tree.getTreeItem({ kind: 'cluster', entry: entry() });
       assert.match(String(head.description), /^Backup overdue/);
       assert.match(tooltip(head), /Problems \| schedules off, verification overdue/);

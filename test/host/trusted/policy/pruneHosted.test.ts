@@ -150,8 +150,8 @@ describe('Prune… for backups on a platform @repeatable', function () {
     assert.match(oldest?.spoken ?? '', goes);
     assert.match(oldest?.shown ?? '', /To be deleted \| the policy keeps only 1 daily backup/);
     for (const [name, why] of [
-      [auto(4), /Kept \| the daily backup of 4 January/],
-      ['by-hand', /Kept \| not made by Cluster Backup/],
+      [auto(4), /not deleted \| the daily backup of 4 January/],
+      ['by-hand', /not deleted \| not made by Cluster Backup/],
     ] as const) {
       const { row: text = '', spoken = '', shown = '' } = row(name) ?? {};
       assert.doesNotMatch(text + spoken + shown, /to be pruned|Deleted at/, name);
@@ -167,7 +167,7 @@ describe('Prune… for backups on a platform @repeatable', function () {
     await until('that nobody answers', isTold);
     assert.ok(row(auto(2)));
     const { row: text = '', spoken = '', shown = '' } = row(auto(2)) ?? {};
-    assert.doesNotMatch(text + spoken + shown, /to be pruned|Deleted at|Kept/);
+    assert.doesNotMatch(text + spoken + shown, /to be pruned|Deleted at|not deleted/);
     // A policy for the backup folder does not apply to backups on the platform.
     dcos = await startDcosMock();
     process.env[PASSWORD] = dcos.admin.password;
@@ -176,7 +176,7 @@ describe('Prune… for backups on a platform @repeatable', function () {
       clusters: { prod: master({ policy: { ...policy, mode: 'export' } }) },
     });
     await until('the row once more', () => row(auto(2)) !== undefined);
-    assert.doesNotMatch(row(auto(2))?.shown ?? '', /Deleted at|Kept/);
+    assert.doesNotMatch(row(auto(2))?.shown ?? '', /Deleted at|not deleted/);
   });
 
   it('shows the whole plan with the name and reason of each backup', async () => {
