@@ -50,7 +50,11 @@ export async function startPodman(): Promise<RunningPodman> {
   const env = { PATH: process.env['PATH'], HOME: folder.path };
   const docker = (...args: string[]) => run(cli, ['--host', host, ...args], { env });
   try {
+    // One of the private folders may contain the cache, which has Podman itself.
+    const [cache = ''] = await makeFolders(folder.path, 'cache');
+    await runInNode(node, 'mount', '--bind', cacheFolder(), cache);
     for (const path of PRIVATE_FOLDERS) await runInNode(node, 'mount', '-t', 'tmpfs', 'none', path);
+    await runInNode(node, 'mount', '--move', '--mkdir', cache, cacheFolder());
     const settings = await writeSettings(folder.path, [
       nameServer,
       ...PROGRAMS.map((one) => join(prefix, one)),

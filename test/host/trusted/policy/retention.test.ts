@@ -228,7 +228,7 @@ describe('A platform’s limits in the policy’s form @repeatable', () => {
     assert.deepEqual(methods(), ['retention']);
   });
 
-  it('is also opened by the command of the former retention page', async () => {
+  it('is also opened for a cluster without a platform', async () => {
     const plain = {
       system: 'consul',
       address: 'unix:///nobody/consul.sock',
