@@ -10,7 +10,6 @@ import type {
   SnapshotReport,
   StartRehearsalSystem,
 } from '../../core/ports';
-import { errnoOf } from '../../host/fs/errors';
 import { isAtLeast } from '../../core/util/versions';
 import { runProgram } from '../../host/programs/runProgram';
 import { HttpClient } from '../shared/http/client';
@@ -63,6 +62,7 @@ interface Endpoint {
   tls?: Record<string, string>;
 }
 type Server = RehearsalProgram & Endpoint;
+type Way = 'isolated' | 'plain';
 
 function connectedTo({ address, tls }: Endpoint): ConnectedCluster {
   return { name: 'rehearsal', system: 'consul', connection: { address, ...tls }, secrets: {} };
@@ -75,8 +75,10 @@ async function startServer(options: Options, context: RunContext): Promise<Serve
   const name = `rehearsal-${randomBytes(4).toString('hex')}`;
   const settings = serverSettings(name, report);
   const obstacle = await whyNotIsolated(options);
-  if (obstacle === undefined)
-    return whenReady(await startFromPath(settings, options, 'isolated', signal), name, signal);
+  const program = await probeProgram(env);
+  const startProgram = async (way: Way) =>
+    whenReady(await startFromPath(settings, options, program, way, signal), name, signal);
+  if (obstacle === undefined) return startProgram('isolated');
   log.debug(obstacle);
   const isEnterprise =
     report.facts['enterpriseTypes'] !== undefined || isEnterpriseVersion(version ?? '');
@@ -95,12 +97,8 @@ async function startServer(options: Options, context: RunContext): Promise<Serve
     return await whenReady(container, name, signal);
   } catch (imageError) {
     throwIfCancelled(signal);
-    const plain = await startFromPath(settings, options, 'plain', signal).catch(
-      (error: unknown) => {
-        throw error instanceof Error && errnoOf(error.cause) === 'ENOENT' ? imageError : error;
-      },
-    );
-    await whenReady(plain, name, signal);
+    if (!program.hasStarted) throw imageError;
+    const plain = await startProgram('plain');
     log.info(
       "The temporary Consul can't be isolated here, so only its settings keep it from the network. To isolate it, pull its image into a Docker engine on this machine.",
     );
@@ -129,17 +127,13 @@ async function whenReady(server: Server, name: string, signal: AbortSignal): Pro
 async function startFromPath(
   settings: Readonly<Record<string, unknown>>,
   { folder, env }: Options,
-  way: 'isolated' | 'plain',
+  program: Awaited<ReturnType<typeof probeProgram>>,
+  way: Way,
   signal: AbortSignal,
 ): Promise<Server> {
-  const { PATH = '', HOME = '', SystemRoot = '' } = env;
-  // Pass a minimal environment, so that no variable redirects the server.
-  const minimalEnv = { PATH, HOME, SystemRoot };
-  const programVersion = await readProgramVersion(minimalEnv);
   const data = join(folder, 'consul');
   await mkdir(data, { recursive: true, mode: 0o700 });
   const [http = 0, server = 0, serf = 0] = await findFreePorts(3);
-  const program = { version: programVersion, env: minimalEnv };
   const keys = way === 'plain' ? await makeRehearsalKeys(folder, program, signal) : undefined;
   const ports = {
     ...(keys === undefined ? { http } : { http: -1, https: http }),
@@ -148,11 +142,11 @@ async function startFromPath(
     serf_wan: -1,
     dns: -1,
     // Since 1.14, a server opens port 8503 by default. Earlier versions reject this setting.
-    ...(isAtLeast(programVersion, '1.14') && { grpc_tls: -1 }),
+    ...(isAtLeast(program.version, '1.14') && { grpc_tls: -1 }),
   };
   const file = join(folder, 'consul.json');
   // The report lacks the peerings that follow a record which we can't read.
-  const hasPeering = way === 'plain' && isAtLeast(programVersion, '1.13');
+  const hasPeering = way === 'plain' && isAtLeast(program.version, '1.13');
   const config = {
     ...settings,
     ...keys?.settings,
@@ -170,7 +164,7 @@ async function startFromPath(
     return { ...startIsolated(SERVER, folder, script, env), address };
   }
   // Consul writes the plain snapshot to a temporary file.
-  const variables = { ...minimalEnv, ...NO_REQUESTS, ...licence, TMPDIR: folder, TMP: folder };
+  const variables = { ...program.env, ...NO_REQUESTS, ...licence, TMPDIR: folder, TMP: folder };
   const started = startRehearsalProgram(folder, 'consul', args, variables);
   return { ...started, address: `https://${HOST}:${http}`, tls: keys.connection };
 }
@@ -187,10 +181,15 @@ async function whyNotIsolated({ folder, env }: Options): Promise<string | undefi
   }
 }
 
-/** Returns an empty text if the program does not run. Starting the server then shows why. */
-async function readProgramVersion(env: Record<string, string>): Promise<string> {
-  const { stdout } = await runProgram('consul', ['version'], { env, timeoutMs: 60_000 });
-  return /^Consul v(\S+)/m.exec(stdout)?.[1] ?? '';
+/** The version is empty if the program fails. Starting the server then shows why. */
+async function probeProgram({ PATH = '', HOME = '', SystemRoot = '' }: Options['env']) {
+  // A minimal environment, so that no variable redirects the server.
+  const env = { PATH, HOME, SystemRoot };
+  const { stdout, hasStarted } = await runProgram('consul', ['version'], {
+    env,
+    timeoutMs: 60_000,
+  });
+  return { env, hasStarted, version: /^Consul v(\S+)/m.exec(stdout)?.[1] ?? '' };
 }
 
 /** Configures a single server that contacts none of the hosts in the backup. */
