@@ -166,7 +166,9 @@ async function printBackups(cli: Cli, name: string | undefined, options: Options
   }
   for (const list of await platforms) printHostedList(cli, list);
   const mayLackHosted = (await platforms).some(({ error, warnings }) => error ?? warnings?.length);
-  if (unknown.length > 0 || mayLackHosted) cli.outcome.exit = EXIT.incomplete;
+  // Copies take the place of a lost backup folder. Without them, its error ends the command.
+  if (unknown.some(({ what }) => what !== 'backupFolder') || mayLackHosted)
+    cli.outcome.exit = EXIT.incomplete;
   if (name === undefined) assertAllClustersValid(out, configuration);
   const failure =
     lists.map(failureOf).find(Boolean) ?? (all.length === 0 ? problems[0]?.error : undefined);
