@@ -15,8 +15,8 @@ const SHOP = `services:
 volumes: { data: {} }
 `;
 
-/** Codes, selectors, labels and options of Compose, and the test's own folder. */
-const STABLE = /\bswarm\.\w+|\bstack[:/]|(\.|--)services?\b|backup-swarm-/g;
+/** Codes, selectors, labels and options of Compose, what any project counts, and the test's own folder. */
+const STABLE = /container or service|\bswarm\.\w+|\bstack[:/]|(\.|--)services?\b|backup-swarm-/g;
 const SWARM_WORDS = /swarm|quorum|manager|raft|stack|service|\bnodes?\b/i;
 
 describe('The cluster type Docker', () => {
