@@ -136,7 +136,7 @@ describe('a rehearsal of Vault', function () {
     await vault.startServer(0);
     try {
       const sealed = await site.cli.run(['status']);
-      assert.match(sealed.out, / sealed /);
+      assert.match(sealed.out, / sealed$/m);
       assert.match(sealed.out, /repair prod --step unseal/);
       await vault.unseal();
       const force = [

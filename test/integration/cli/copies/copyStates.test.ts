@@ -95,7 +95,9 @@ describe('The state of copies on the command line', function () {
     const whole = await readFile(own);
     await writeFile(own, '{"version": 99}');
     assert.deepEqual(await copy(), { copied: [], stored: 1, unreadable: [{ id }] });
-    const { backups, unreadable } = listed.parse(await at.json(['list', '--copies', there]));
+    const { code, out: document } = await at.run(['list', '--copies', there, '--json']);
+    assert.equal(code, 4);
+    const { backups, unreadable } = listed.parse(JSON.parse(document));
     assert.deepEqual([backups.length, unreadable[0]?.error.code], [0, 'vault.newerManifest']);
     assert.match((await at.run(['show', id])).out, /^Copy .*NOT READABLE since/m);
     assert.match(

@@ -180,7 +180,7 @@ export class Trial {
   }
 
   private async togglePin({ state, manifest }: FoundFile): Promise<void> {
-    await this.product.succeed(state.isPinned === true ? 'unpin' : 'pin', manifest.id);
+    await this.product.succeed('manage', state.isPinned === true ? 'unpin' : 'pin', manifest.id);
     state.isPinned = state.isPinned !== true;
   }
 
