@@ -34,7 +34,8 @@ describe('Docker Swarm: the safety backup', function () {
       ['sh', '-c', WRITES_AT_STOP],
     );
 
-    await site.restore(ref, engine, { safetyBackup: true, choices: { conflict: 'replace' } });
+    const choices = { conflict: 'replace' as const, accept: ['swarm.unnamedNotRestored'] };
+    await site.restore(ref, engine, { safetyBackup: true, choices });
 
     const read = `tar -xOf vault/prod/*.safety.swarm.tar --wildcards 'volumes/*' | tar -xziO`;
     assert.equal(await run('sh', ['-c', read], { cwd: site.folder }), 'last\nlast\n');
