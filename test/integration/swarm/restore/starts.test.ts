@@ -133,6 +133,10 @@ describe('Docker Swarm: which services a restore starts', function () {
       await engine.docker('service', 'update', '--detach', '--env-add', 'RELEASE=bad', name);
     await until('the bad seed', async () => (await runs()).includes('bad') || undefined);
     await untilFinished('shop_seed');
+    await until('the bad web', async () => {
+      const states = (await statesOf('shop_web')).sort();
+      return states.join() === 'running,shutdown' || undefined;
+    });
 
     const results = await site.restore(ref, engine, { choices: REPLACE });
     assert.equal(await countRunningTasks(engine, 'shop_web'), 1);
