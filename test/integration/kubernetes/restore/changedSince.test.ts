@@ -141,17 +141,19 @@ describe('A restore into a Kubernetes that has changed since the backup', functi
     const url = urlsIn('healing')('deployments.apps/web');
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
     const spec = { ...podSpec(), volumes, schedulerName: 'none' };
-    const hasPod = (web: ApiObject) =>
-      valueAt(web, 'status', 'replicas') === 1 &&
+    const isSettled = (web: ApiObject) =>
+      (valueAt(web, 'status', 'replicas') ?? 0) === valueAt(web, 'spec', 'replicas') &&
       valueAt(web, 'status', 'observedGeneration') === web.metadata['generation'];
     await cluster.create(namespaceOf('healing'), deploymentOf('healing/web', spec));
-    await waitForObject(cluster, url, hasPod);
+    await waitForObject(cluster, url, isSettled);
     const relay = await startApiRelay(cluster);
     // A mock of Argo CD, which starts the workload again before each look at the pods.
     relay.before = async ({ pathname }) => {
       if (!pathname.endsWith('/pods')) return;
+      // Otherwise the status may still count the pod that the stop deletes.
+      await waitForObject(cluster, url, isSettled);
       await patch(cluster, `${url}?fieldManager=argocd-controller`, { spec: { replicas: 1 } });
-      await waitForObject(cluster, url, hasPod);
+      await waitForObject(cluster, url, isSettled);
     };
     const site = await siteOf(relay, 'healing');
     const id = 'namespace/healing/deployments.apps/web';
