@@ -187,6 +187,7 @@ export const SAMPLES: readonly Sample[] = [
       site: {
         backups: 1,
         hasOnlyDump: true,
+        hasPlatform: true,
         version: 1,
         objects: 3,
         values: { 'mount/app/files/file': /^hello\n$/ },
