@@ -1,7 +1,7 @@
 /** Turns what was asked for into the jobs to run. */
 import { ALWAYS, QUICK } from './always';
 import { type Checkout, filesUsedBy } from './changes';
-import { allJobs, isNamed, type Job, preparations } from './jobs';
+import { allJobs, isNamed, type Job, preparations, withoutVariants } from './jobs';
 import { findReason, orderByNeed, type Reason } from './order';
 import { jobsOfPart, type Part } from './parts';
 import { currentVariant, readEstimates, readPass } from './records';
@@ -26,7 +26,7 @@ const NEED_PACKAGE = ['e2e', 'package'];
 export function findJobs(jobs: readonly Job[], names: readonly string[]): Job[] {
   const found = names.flatMap((name) => {
     if (name === 'all') return jobs;
-    if (name === 'always') return findJobs(jobs, ALWAYS);
+    if (name === 'always') return findJobs(jobs, ALWAYS).map(withoutVariants);
     const named = jobs.filter((job) => isNamed(job, name));
     if (named.length === 0)
       throw new UsageError(

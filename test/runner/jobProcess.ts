@@ -109,8 +109,8 @@ export class JobProcess {
     this.child.send(request);
   }
 
-  private runFile({ files: [source = ''], suite }: Job): Promise<Ending> {
-    this.send({ file: builtFile(source), timeoutSeconds: suite.timeoutSeconds });
+  private runFile({ files: [source = ''], suite, exceptTag }: Job): Promise<Ending> {
+    this.send({ file: builtFile(source), timeoutSeconds: suite.timeoutSeconds, exceptTag });
     return Promise.race([
       new Promise<Ending>((resolve) => {
         this.child.once('message', (counts: TestCounts) => resolve({ counts }));

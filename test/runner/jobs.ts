@@ -1,4 +1,5 @@
 /** Lists all that can run. A job is the smallest part that is chosen, measured and recorded. */
+import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path/posix';
 import { globSync } from 'glob';
 import { repositoryRoot } from '../programs/folders';
@@ -18,6 +19,8 @@ export interface Job {
   files: readonly string[];
   /** Without a command, a worker of the suite runs the job's file. */
   command?: Command;
+  /** The worker leaves out the tests with this tag. */
+  exceptTag?: string;
 }
 
 export const builtFile = (source: string): string => `out/${source.replace(/\.ts$/, '.js')}`;
@@ -120,6 +123,17 @@ export function allJobs(): Job[] {
     ...hostJobs(),
     ...wineJobs(),
   ];
+}
+
+/** In the title of a test or a suite: a rarer case of a main path that the same file tests. */
+const VARIANT_TAG = '@variant';
+
+/** Returns a job for only the main paths of a file, with its own times and records, or the same job if that has no variants. */
+export function withoutVariants(job: Job): Job {
+  const hasTag = (file: string) =>
+    readFileSync(join(repositoryRoot, file), 'utf8').includes(VARIANT_TAG);
+  if (job.command !== undefined || !job.files.some(hasTag)) return job;
+  return { ...job, name: `${job.name}.main`, exceptTag: VARIANT_TAG };
 }
 
 /** Whether `name` is the job's name or one of its folders. It may be written as a path. */

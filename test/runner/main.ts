@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { mayRunAgain } from '../support/repeat';
 import { Checkout } from './changes';
-import { chooseJobs, UsageError } from './choose';
+import { chooseJobs, findJobs, UsageError } from './choose';
 import { measureMachine } from './cpuTime';
 import { JobProcess, outputFolder, stopAllProcesses } from './jobProcess';
 import { allJobs } from './jobs';
@@ -74,7 +74,7 @@ async function repeatFailed(outcomes: Outcome[], machine: Machine): Promise<Outc
 
 async function main(): Promise<number> {
   if (options['save-times']) {
-    saveTimes(allJobs());
+    saveTimes(findJobs(allJobs(), ['all', 'always']));
     return 0;
   }
   if (Number.isNaN(minutes)) throw new UsageError('--minutes takes a number, such as 20.');

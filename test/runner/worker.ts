@@ -6,7 +6,12 @@ import { useQuickPassphrases } from '../support/quickPassphrases';
 import { collectCounts, emptyCounts, recordFailure, type TestCounts } from '../support/reporter';
 import { mochaHooks } from '../support/setup';
 
-export type WorkerRequest = { file: string; timeoutSeconds: number } | 'end';
+interface FileRequest {
+  file: string;
+  timeoutSeconds: number;
+  exceptTag: string | undefined;
+}
+export type WorkerRequest = FileRequest | 'end';
 
 /** Their tests are about clusters' data and commands. The other suites, and all processes, derive keys as for users. */
 const WITH_QUICK_PASSPHRASES = [
@@ -31,12 +36,13 @@ process.execArgv = [];
 const [, , suite = ''] = process.argv;
 if (WITH_QUICK_PASSPHRASES.includes(suite) && !testsAllCrashes()) useQuickPassphrases();
 
-async function runFile(file: string, timeoutSeconds: number): Promise<TestCounts> {
+async function runFile({ file, timeoutSeconds, exceptTag }: FileRequest): Promise<TestCounts> {
   const mocha = new Mocha({
     timeout: timeoutSeconds * 1000,
     forbidOnly: true,
     rootHooks: { afterEach: mochaHooks.afterEach },
   });
+  if (exceptTag !== undefined) mocha.fgrep(exceptTag).invert();
   try {
     return await new Promise<TestCounts>((resolve) => {
       const counts = collectCounts(mocha.addFile(file).run(() => resolve(counts)));
@@ -52,7 +58,7 @@ async function runFile(file: string, timeoutSeconds: number): Promise<TestCounts
 
 async function handle(request: WorkerRequest): Promise<void> {
   if (request !== 'end') {
-    process.send?.(await runFile(request.file, request.timeoutSeconds));
+    process.send?.(await runFile(request));
     return;
   }
   await stopSharedServers();

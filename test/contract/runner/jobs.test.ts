@@ -24,10 +24,20 @@ describe('The jobs of the test runner', () => {
       systems.flatMap(({ id }) => (id === 'openbao' ? [] : id)).sort(),
     );
     assert.deepEqual(Object.keys(DATABASES).sort(), DATABASE_TYPES.map(({ id }) => id).sort());
-    const always = findJobs(jobs, ['always']).map(({ name }) => name);
+    const always = findJobs(jobs, ['always']).map(({ name }) => name.replace(/\.main$/, ''));
     for (const name of Object.values({ ...CLUSTER_TYPES, ...DATABASES }).flat()) {
       assert.ok(always.includes(name), name);
     }
+  });
+
+  it('leave out the variants of a file only among those that always run', () => {
+    const ofFile = (name: string) =>
+      findJobs(jobs, [name])
+        .filter(({ files }) => files.includes('test/integration/databases/goingBack.test.ts'))
+        .map(({ name, exceptTag }) => [name, exceptTag !== undefined]);
+    assert.deepEqual(ofFile('always'), [['databases/goingBack.main', true]]);
+    for (const name of ['all', 'databases'])
+      assert.deepEqual(ofFile(name), [['databases/goingBack', false]]);
   });
 
   it('are found by their path too', () => {

@@ -101,7 +101,7 @@ for (const [format, incremental, version] of [
       await type(`verify ${backup} --restore`);
     });
 
-    it('stay in a restore from an export', async () => {
+    it('stay in a restore from an export @variant', async () => {
       const file = join(cli.folder, 'exported.docker.tar.gpg');
       await type(`export ${backup} ${file}`);
       await inData(`${FILL}; ${DAMAGE}`);
@@ -150,14 +150,14 @@ for (const [format, incremental, version] of [
       assert.equal(await inData('cat rows app.log logs/new.log'), 'saved\nnewer\nnewer\n');
     });
 
-    it('are not deleted with a folder that has the name of a saved file', async () => {
+    it('are not deleted with a folder that has the name of a saved file @variant', async () => {
       await inData(`${FILL}; rm rows; mkdir rows; echo newer > rows/kept.log`);
       const args = ['--only', `${VOLUME}/rows`, '--conflict=replace', '--yes'];
       assert.notEqual((await cli.run(['restore', backup, ...args])).code, 0);
       assert.equal(await inData('cat rows/kept.log'), 'newer\n');
     });
 
-    it('keep a volume with other settings from being created again', async () => {
+    it('keep a volume with other settings from being created again @variant', async () => {
       await site.engine.docker('volume', 'rm', 'shop_data');
       await site.engine.docker('volume', 'create', '--label=other', 'shop_data');
       await inData('echo newer | tee rows app.log');
@@ -172,7 +172,7 @@ for (const [format, incremental, version] of [
       assert.doesNotMatch(await site.engine.docker('volume', 'inspect', 'shop_data'), /other/);
     });
 
-    it('stay in the folder of a volume with "o: bind"', async () => {
+    it('stay in the folder of a volume with "o: bind" @variant', async () => {
       const cwd = join(site.fixture.folder, 'bound');
       const inFolder = (script: string) => run('bash', ['-ec', script], { cwd });
       await mkdir(cwd);
@@ -187,7 +187,7 @@ for (const [format, incremental, version] of [
       assert.equal(await inFolder(CONTENTS), './app.log:newer\n./rows:saved\n');
     });
 
-    it('are reported if their volume does not exist', async () => {
+    it('are reported if their volume does not exist @variant', async () => {
       await configure({ excludeInVolumes: { ...RULES, mistyped: ['/cache'] } });
       await cli.run(['backup', 'shop']);
       const { out } = await cli.run(['status', 'shop', '--verbose']);

@@ -70,14 +70,14 @@ describe('Going back after a restore into a running PostgreSQL', () => {
     assert.match((await at.cli.run(['show', safety, '--contents'])).out, /customers/);
   });
 
-  it('does not take that file for a backup of the cluster', async () => {
+  it('does not take that file for a backup of the cluster @variant', async () => {
     const newest = await at.cli.run(['show', 'shop']);
     assert.ok(newest.out.includes(backup), newest.out + newest.err);
     assert.match((await at.cli.run(['verify', safety, '--restore'])).err, /can't be rehearsed/);
     assert.match((await at.cli.run(['diff', backup, safety])).err, /The rest has no differences/);
   });
 
-  it('still frees space in the repositories next to that file', async () => {
+  it('still frees space in the repositories next to that file @variant', async () => {
     const { id } =
       (await safetyManifests()).find((manifest) => manifest.id !== safety) ?? assert.fail();
     const { code, err } = await at.cli.run(['manage', 'delete', id, '--yes']);
@@ -85,7 +85,7 @@ describe('Going back after a restore into a running PostgreSQL', () => {
     assert.doesNotMatch(err, /No space is freed/);
   });
 
-  it('recognizes that file under another name', async () => {
+  it('recognizes that file under another name @variant', async () => {
     const [{ file } = assert.fail()] = await safetyManifests();
     const renamed = join(at.cli.folder, 'renamed.gpg');
     await copyFile(join(at.cli.folder, 'vault', 'shop', file), renamed);
@@ -98,7 +98,7 @@ describe('Going back after a restore into a running PostgreSQL', () => {
     assert.match(plan, /customers_restored/);
   });
 
-  it('restores that file from standard input', async () => {
+  it('restores that file from standard input @variant', async () => {
     const { file } = (await safetyManifests()).find(({ id }) => id === safety) ?? assert.fail();
     const args =
       'restore - --to shop --conflict=replace --passphrase-env=PASSPHRASE --no-safety-backup --yes';
@@ -110,7 +110,7 @@ describe('Going back after a restore into a running PostgreSQL', () => {
     await keepOnly('old');
   });
 
-  it('does not replace a database with the tables that were saved of it', async () => {
+  it('does not replace a database with the tables that were saved of it @variant', async () => {
     await at.restore(safety, '--only', DATABASE, '--conflict=replace');
     assert.deepEqual([await sql(NAMES), await sql('SELECT count(*) FROM orders')], ['new', '1']);
     assert.match(
@@ -138,7 +138,7 @@ describe('Going back after a restore into a running PostgreSQL', () => {
     assert.equal(await sql(NAMES), 'later');
   });
 
-  it('changes only the server that the restore went into', async () => {
+  it('changes only the server that the restore went into @variant', async () => {
     await at.machine.up('staging', SHOP_PROJECT);
     const staging = (text: string) => sqlIn(at, 'staging-db-1')('shop', text);
     await staging(`${CREATE}; INSERT INTO customers VALUES ('staged')`);
@@ -195,7 +195,7 @@ describe('Going back after a restore into a running PostgreSQL', () => {
     assert.equal(await sql(NAMES), 'later');
   });
 
-  it('changes nothing if the present rows are unreadable, and says how to go on', async () => {
+  it('changes nothing if the present rows are unreadable, and says how to go on @variant', async () => {
     const file = await sql(`CHECKPOINT; SELECT pg_relation_filepath('customers')`);
     await at.exec('shop-db-1', `yes | head -c 8192 > /var/lib/postgresql/data/${file}`);
     await at.machine.engine.docker('restart', 'shop-db-1');

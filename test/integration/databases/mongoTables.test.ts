@@ -131,7 +131,7 @@ describe('Collections and databases of a running MongoDB', function () {
     assert.deepEqual(await run(STATE), original);
   });
 
-  it('releases the writers, and changes nothing, if a document is deleted during the safety backup', async () => {
+  it('releases the writers, and changes nothing, if a document is deleted during the safety backup @variant', async () => {
     await run(`await c('people').insertMany([{ mail: 'gone' }, { mail: 'kept' }])`);
     const request = withSafety(requestOf('replace', 'people'), () =>
       run(`await c('people').deleteOne({ mail: 'gone' })`),
@@ -142,7 +142,7 @@ describe('Collections and databases of a running MongoDB', function () {
     assert.deepEqual(left, [5, { mail: { $exists: true } }]);
   });
 
-  it('adds nothing if one document would break a unique index', async () => {
+  it('adds nothing if one document would break a unique index @variant', async () => {
     await run(
       `await c('people').deleteMany({}); await c('people').insertOne({ _id: 9, mail: 'B' });`,
     );
@@ -175,7 +175,7 @@ describe('Collections and databases of a running MongoDB', function () {
     );
   });
 
-  it('adds documents byte for byte, and leaves the bytes of the others', async () => {
+  it('adds documents byte for byte, and leaves the bytes of the others @variant', async () => {
     const bytes = `return (await c('exact').find({}, { raw: true }).sort({ _id: 1 }).toArray()).map((raw) => raw.toString('hex'))`;
     await run(
       `await c('exact').insertMany([1, 2].map((_id) => ({ _id, z: '$a', 'b.c': 1, a: { y: new m.Double(1), $x: 2 } })))`,
@@ -190,7 +190,7 @@ describe('Collections and databases of a running MongoDB', function () {
     await run(`await c('exact').drop()`);
   });
 
-  it('changes nothing if the input is cut, or a new name is taken by now', async () => {
+  it('changes nothing if the input is cut, or a new name is taken by now @variant', async () => {
     const before = await run(STATE);
     for (const lacking of [1, 120]) {
       const cut: ServerConnection = {
@@ -207,7 +207,7 @@ describe('Collections and databases of a running MongoDB', function () {
     assert.deepEqual(await run(STATE), before);
   });
 
-  it('changes no collection if another one stays locked', async () => {
+  it('changes no collection if another one stays locked @variant', async () => {
     const before = await run(STATE);
     const locking = run(`const session = client.startSession();
       session.startTransaction();
@@ -226,7 +226,7 @@ describe('Collections and databases of a running MongoDB', function () {
     assert.deepEqual(await run(STATE), before);
   });
 
-  it('offers the other collection of GridFS, and refuses wrong names', async () => {
+  it('offers the other collection of GridFS, and refuses wrong names @variant', async () => {
     const [files] = await mongoEngine.examine(app, requestOf('replace', 'fs.files'));
     assert.deepEqual(files?.obstacles[0]?.tables, ['fs.chunks']);
     assert.deepEqual(await obstaclesOf(requestOf('replace', 'fs.files', 'fs.chunks')), []);
@@ -238,7 +238,7 @@ describe('Collections and databases of a running MongoDB', function () {
     await assert.rejects(extract(['nothing']), { code: 'database.notFound' });
   });
 
-  it('changes nothing if a staged value differs from the saved one, and names its field', async () => {
+  it('changes nothing if a staged value differs from the saved one, and names its field @variant', async () => {
     // An archive has its own CRC, so the saved checksum is changed instead.
     const extractWithFault = withChangedText(saved, '["money",', '["monex",');
     const request = { ...requestOf('replace', 'people'), extract: extractWithFault };
@@ -260,7 +260,7 @@ describe('Collections and databases of a running MongoDB', function () {
     assert.deepEqual(await run(STATE), original);
   });
 
-  it('prints a collection with its types, or with all fields', async () => {
+  it('prints a collection with its types, or with all fields @variant', async () => {
     const people = { database: 'shop', name: 'people' };
     assert.match(await text(mongoEngine.print(app, people, 'json')), /"long":{"\$numberLong":"1"}/);
     assert.match(
@@ -299,7 +299,7 @@ describe('Collections and databases of a running MongoDB', function () {
     assert.deepEqual(await run(STATE), original);
   });
 
-  describe('during the safety backup', () => {
+  describe('during the safety backup @variant', () => {
     const names = ['plain', 'expiring', 'series'];
     let request: LoadRequest;
     const setExpiry = (isOn: boolean) =>
@@ -341,7 +341,7 @@ describe('Collections and databases of a running MongoDB', function () {
     }
   });
 
-  describe('after a step down', () => {
+  describe('after a step down @variant', () => {
     it('refuses a secondary', async () => {
       await run('await db.command({ replSetStepDown: 600, force: true })', 'admin');
       const { code, out, err } = await at.tryRestore(backup, '--only', `${DUMP}/shop`);

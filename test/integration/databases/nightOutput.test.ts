@@ -67,7 +67,7 @@ describe('The output of a restore of two volumes, one with PostgreSQL', () => {
     assert.deepEqual(await state(), ['101', 'new\nlater']);
   });
 
-  it('offers a way back from a single database, and warns that one from a volume rewinds all', async () => {
+  it('offers a way back from a single database, and warns that one from a volume rewinds all @variant', async () => {
     const path = 'dump/shop-db-1/postgres/shop';
     const copy = ['--only', path, '--rename', `${path}=tuesday`];
     const created = await at.tryRestore(backup, ...copy);

@@ -143,7 +143,7 @@ volumes: { all: {}, old: {} }
     await at.exec(DB, `[ -f /uploads/${await sql('shop', 'SELECT max(n) FROM uploads')} ]`);
   });
 
-  it('has each upload also with a tablespace in another volume', async () => {
+  it('has each upload also with a tablespace in another volume @variant', async () => {
     const sql = sqlIn(at, DB);
     await at.exec(DB, 'chown postgres /old; rm /uploads/[0-9]*');
     await sql('shop', `CREATE TABLESPACE old LOCATION '/old'`);
@@ -159,7 +159,7 @@ volumes: { all: {}, old: {} }
   });
 });
 
-describe('A PostgreSQL with a tablespace in another volume, and a limit for idle sessions', () => {
+describe('A PostgreSQL with a tablespace in another volume, and a limit for idle sessions @variant', () => {
   let at: DatabaseMachine;
   after(() => at.remove());
 

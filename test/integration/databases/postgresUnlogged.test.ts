@@ -49,7 +49,7 @@ describe('The unlogged tables of PostgreSQL', () => {
     assert.equal(code, 0, out + err);
   });
 
-  it('are refused alone, and fail a rehearsal, if a backup has neither a log nor a dump', async () => {
+  it('are refused alone, and fail a rehearsal, if a backup has neither a log nor a dump @variant', async () => {
     const backup = await shop.at.backUp('--mode', 'consistent');
     const alone = await shop.at.tryRestore(backup, '--only', CARTS, '--conflict', 'replace');
     assert.equal(alone.code, 3, alone.out + alone.err);
@@ -59,7 +59,7 @@ describe('The unlogged tables of PostgreSQL', () => {
     assert.match(out + err, /files\s+lack\s+the\s+rows\s+of\s+3\s+unlogged\s+tables/);
   });
 
-  it('end the restore of paused files with 4, and with the command that fills them', async () => {
+  it('end the restore of paused files with 4, and with the command that fills them @variant', async () => {
     await sql('DROP TABLE pages');
     await shop.sql('-old blog', 'TRUNCATE drafts');
     await shop.at.configure({});

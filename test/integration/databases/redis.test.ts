@@ -14,7 +14,7 @@ describe('A busy Redis with the append-only log and a password in its command', 
   sheetTrial(busy);
 });
 
-describe('A busy Redis without CONFIG, whose file has another name', () => {
+describe('A busy Redis without CONFIG, whose file has another name @variant', () => {
   const service = `command: [--rename-command, CONFIG, '', --dbfilename, own.rdb, --requirepass, a s3cret]`;
   const server = { ...redisServer('redis'), service };
   lossTrial(server, useBusyServer(server));

@@ -40,14 +40,14 @@ describe("A database that can't go into a running PostgreSQL", () => {
     assert.match(refused.err, /can't be restored together/);
   });
 
-  it('stops no server because of an obstacle', async () => {
+  it('stops no server because of an obstacle @variant', async () => {
     const rename = `--rename=${database}=template1`;
     const { out, err } = await at.tryRestore(backup, '--only', database, rename);
     assert.match(out + err, /template1 is restored only with its server/);
     assert.doesNotMatch(out + err, STOPPED);
   });
 
-  it('stops no server because of a held lock, and says how to wait longer', async () => {
+  it('stops no server because of a held lock, and says how to wait longer @variant', async () => {
     await sql(CHANGE);
     const holder = [
       'psql',
@@ -84,7 +84,7 @@ describe("A database that can't go into a running PostgreSQL", () => {
     assert.deepEqual([await sql(NAME), await sql(NAME, 'tuesday')], ['new', 'old']);
   });
 
-  it('is planned for a stopped server if it has a mock of pg_cron', async () => {
+  it('is planned for a stopped server if it has a mock of pg_cron @variant', async () => {
     const shared = await sql(`SELECT setting FROM pg_config WHERE name = 'SHAREDIR'`);
     await at.exec(DB, `cd ${shared}/extension && cp plpgsql.control pg_cron.control`);
     await sql(`UPDATE pg_extension SET extname = 'pg_cron' WHERE extname = 'plpgsql'`);
@@ -131,7 +131,7 @@ describe("A database that can't go into a running MariaDB", () => {
     assert.equal(await sql(NAME), 'old');
   });
 
-  it('comes back if the only known login may not write', async () => {
+  it('comes back if the only known login may not write @variant', async () => {
     await sql(`${CHANGE}; CREATE OR REPLACE USER reader IDENTIFIED BY 'secret';
       GRANT SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, RELOAD, PROCESS ON *.* TO reader;
       ALTER USER IF EXISTS root IDENTIFIED BY 'unknown', root@localhost IDENTIFIED BY 'unknown'`);

@@ -75,7 +75,7 @@ describe('One table of a large PostgreSQL', () => {
     assert.doesNotMatch(await repair(inFile, 'customers'), /More files/);
   });
 
-  it('comes back with more files if its index is much larger than its rows', async () => {
+  it('comes back with more files if its index is much larger than its rows @variant', async () => {
     assert.match(await repair(incremental, 'indexed'), /More files of .* are restored/);
   });
 });

@@ -24,13 +24,13 @@ describe('A database as tables and rows', () => {
     assert.match((await plan()).text, /Nothing to do[^]*Database shop-db-1: unchanged/);
   });
 
-  it('is a conflict if only a setting differs', async () => {
+  it('is a conflict if only a setting differs @variant', async () => {
     await shop.at.exec(SHOP_DB, `echo "work_mem = 8MB" >> "$PGDATA/postgresql.conf"`);
     assert.match((await plan()).text, /1 object has a conflict/);
     assert.match((await run('diff', backup)).text, /~ volume.*postgresql\.conf/);
   });
 
-  it('has changed if a value has', async () => {
+  it('has changed if a value has @variant', async () => {
     await sql(`UPDATE customers SET column1 = 'Eve'`);
     assert.match((await plan()).text, /customers: about 2 rows, other values in the backup/);
   });
@@ -57,7 +57,7 @@ describe('A database as tables and rows', () => {
     assert.doesNotMatch(compared.text, /base\/|pg_wal/);
   });
 
-  it('is not unchanged if a restore would lose rows that no dump shows', async () => {
+  it('is not unchanged if a restore would lose rows that no dump shows @variant', async () => {
     await sql(
       'CREATE UNLOGGED TABLE carts AS SELECT 1; CREATE MATERIALIZED VIEW luck AS SELECT random()',
     );
@@ -68,7 +68,7 @@ describe('A database as tables and rows', () => {
     assert.doesNotMatch(text, /carts/);
   });
 
-  it('is not scanned if it is large', async () => {
+  it('is not scanned if it is large @variant', async () => {
     await sql(`CREATE TABLE visits AS SELECT repeat('x', 1000) FROM generate_series(1, 40000)`);
     assert.match((await plan()).text, /visits: about 40,000 rows now, missing in the backup/);
     assert.match(
@@ -77,7 +77,7 @@ describe('A database as tables and rows', () => {
     );
   });
 
-  it('is not called empty while its server is stopped', async () => {
+  it('is not called empty while its server is stopped @variant', async () => {
     await shop.at.machine.engine.docker('stop', SHOP_DB);
     assert.match((await plan()).text, /were not counted[^]*orders: about 1,000 rows in the backup/);
     const { code, text } = await run('diff', backup, '--json');
@@ -86,7 +86,7 @@ describe('A database as tables and rows', () => {
       assert.match(text, part);
   });
 
-  it('has no figures in the result if its server stays stopped', async () => {
+  it('has no figures in the result if its server stays stopped @variant', async () => {
     const text = await shop.at.restore(
       backup,
       '--only',
@@ -100,7 +100,7 @@ describe('A database as tables and rows', () => {
     assert.doesNotMatch(text, /orders: .* restored/);
   });
 
-  it('ends a restore with 4 if commits would hang, and shows the rows that the server has', async () => {
+  it('ends a restore with 4 if commits would hang, and shows the rows that the server has @variant', async () => {
     await shop.at.machine.engine.docker('start', SHOP_DB);
     await sql(`ALTER SYSTEM SET synchronous_standby_names = 'lost'`);
     const writer = `while echo 'INSERT INTO orders SELECT max(n) + 1 FROM orders;'; do sleep 0.05; done | psql -U boss shop`;

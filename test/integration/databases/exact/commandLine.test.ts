@@ -76,7 +76,7 @@ describe('A table of a PostgreSQL whose program has another name', () => {
     assert.equal(await sql('shop', 'SELECT count(*) FROM orders'), '0');
   });
 
-  it('names a renamed table that has lost rows, and offers no table that the backup lacks', async () => {
+  it('names a renamed table that has lost rows, and offers no table that the backup lacks @variant', async () => {
     await sql('shop', 'ALTER TABLE orders RENAME TO purchases');
     const plan = await restore('accounts', '--conflict', 'add', '--answer', 'relatedRows=yes');
     assert.equal(plan.code, 0, plan.text);
@@ -99,7 +99,7 @@ describe('A table of a PostgreSQL whose program has another name', () => {
     assert.match(text, /Restored "shop".*1 saved row does not come back/);
   });
 
-  it('warns that a new table stops a subscriber, and ends with 4 once it has', async () => {
+  it('warns that a new table stops a subscriber, and ends with 4 once it has @variant', async () => {
     await sql('postgres', 'CREATE DATABASE reports');
     await sql('reports', TABLES);
     await sql('shop', 'CREATE PUBLICATION everything FOR ALL TABLES');

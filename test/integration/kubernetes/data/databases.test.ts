@@ -104,7 +104,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     assert.equal(await sql(TABLES), 'accounts');
   });
 
-  it('names the dump for a file of the server', async () => {
+  it('names the dump for a file of the server @variant', async () => {
     const said = await restore('--only', `${VOLUME}/own/base`, '--conflict', 'replace');
     assert.match(said, /file of a\s+database.*dump\/bank/s);
   });
@@ -157,7 +157,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     assert.equal(await sql('SELECT count(*) FROM checked'), '2');
   });
 
-  it('names a wrong mount before it replaces anything', async () => {
+  it('names a wrong mount before it replaces anything @variant', async () => {
     const set = (what: string, value: string) =>
       cluster.kubectl(['set', what, '-n', 'bank', 'sts/db', value]);
     const inServer = (command: string) =>
@@ -190,7 +190,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     await inServer('rm');
   });
 
-  it('replaces a running server with the image that its workload has by then', async () => {
+  it('replaces a running server with the image that its workload has by then @variant', async () => {
     await importDatabase(cluster, 'postgres:18');
     await cluster.kubectl(['set', 'image', '-n', 'bank', 'sts/db', 'postgres=postgres:18']);
     const said = await restore('--only', VOLUME, '--conflict', 'replace');
@@ -200,7 +200,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     assert.equal(await sql('SELECT count(*) FROM accounts'), '1000');
   });
 
-  it('is complete without a dump that has failed', async () => {
+  it('is complete without a dump that has failed @variant', async () => {
     await sql('CREATE TABLE broken AS SELECT 1 AS n');
     const file = await sql("CHECKPOINT; SELECT pg_relation_filepath('broken')");
     await cluster.kubectl(['exec', '-n', 'bank', 'db-0', '--', 'sh', '-c', `rm $PGDATA/${file}`]);
@@ -209,7 +209,7 @@ describe('PostgreSQL in a Kubernetes namespace with the level "restricted" @repe
     assert.match(String(manifest.notes), /db-0\/postgres has failed/);
   });
 
-  it('dumps a server in a sidecar, and names its last dump once it has crashed', async () => {
+  it('dumps a server in a sidecar, and names its last dump once it has crashed @variant', async () => {
     const folder = await addDisk(cluster, 'side');
     const workload = postgresIn('side', { restartPolicy: 'Always' });
     const pod = podSpecOf(workload as JsonObject);

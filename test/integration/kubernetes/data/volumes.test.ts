@@ -107,7 +107,7 @@ describe('The data of a Kubernetes claim @repeatable', () => {
     assert.doesNotMatch(said, /does not contain/);
   });
 
-  it('is no success in a copy whose volume has other files', async () => {
+  it('is no success in a copy whose volume has other files @variant', async () => {
     await inFolder(await addDisk(cluster, 'files-used'), 'touch foreign');
     const { changes } = await restore(site, backup, {
       ...only(VOLUME),
@@ -150,7 +150,7 @@ describe('The data of a Kubernetes claim @repeatable', () => {
     );
   });
 
-  it('fills an empty claim with one pod and one start of restic, and is sent once', async () => {
+  it('fills an empty claim with one pod and one start of restic, and is sent once @variant', async () => {
     const copy = await addDisk(cluster, 'files-empty');
     const { inCluster, here, bytesToPods } = await countedWork(() =>
       restore(site, backup, {
@@ -224,7 +224,7 @@ describe('The data of a Kubernetes claim @repeatable', () => {
     );
   });
 
-  it('is compared before the stop if it is large, and again if a change is hidden', async () => {
+  it('is compared before the stop if it is large, and again if a change is hidden @variant', async () => {
     await untilReady(cluster, 'files', 'deploy/web');
     await inFolder(disk, 'truncate -s 64M large; echo saved | tee rows log; touch -r large rows');
     const large = await site.backUp();

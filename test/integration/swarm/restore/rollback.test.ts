@@ -115,11 +115,13 @@ for (const [index, imageStore] of (['classic', 'containerd'] as const).entries()
     });
     after(() => swarm?.stop());
 
+    // On the classic store, the test below has all faults.
+    const tag = imageStore === 'classic' ? ' @variant' : '';
     for (const seed of seedsOf(1)) {
       const random = randomOf(seed);
       const faults = random.subset(FAULTS, 0.5);
 
-      it(`undoes a deploy with: ${faults.join(', ')}. ${repeatText(seed)}`, async () => {
+      it(`undoes a deploy with: ${faults.join(', ')}. ${repeatText(seed)}${tag}`, async () => {
         await deployBadly(swarm, faults, random);
         await swarm.deployOther(BYSTANDER, `seed${seed}`);
         await checkRestore(swarm, good, () =>
