@@ -112,6 +112,15 @@ export async function stopService(
   );
 }
 
+/** Writes the spec of a stopped service again, so that Swarm ends the tasks that it has overlooked. */
+export async function repeatStop(
+  engine: DockerEngine,
+  id: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await updateService(engine, id, (spec) => (withoutTasks(spec) ? undefined : spec), signal);
+}
+
 /** Returns a spec without tasks, whose label has its replicas. Undefined if it has no tasks anyway. */
 export function asStopped(spec: JsonObject, stopLabel: Omit<StopLabel, 'replicas'>) {
   const stopped = withoutTasks(spec);

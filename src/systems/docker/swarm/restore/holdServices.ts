@@ -10,12 +10,12 @@ import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import type { NodeEngine, ReachedEngines } from '../../cluster/engines';
 import type { ServiceState } from '../../inventory/heldState';
-import { containerSchema, nodesSchema } from '../../engine/apiSchemas';
+import { containerSchema, nodesSchema, type tasksSchema } from '../../engine/apiSchemas';
 import { isHelperContainer, removeEngineObject } from '../../helperContainers/helperContainers';
 import { PARALLEL_REQUESTS } from '../../helperContainers/pathContainers';
 import { isStatus, unlessNotFound } from '../../engine/errors';
 import { listTasks } from '../../inventory/runningTasks';
-import { restartService, stopService } from '../../cluster/stoppedServices';
+import { repeatStop, restartService, stopService } from '../../cluster/stoppedServices';
 import { swarmErrors } from '../../errors';
 
 /** The owner in the label of a held service. It names no run, because a later restore may release the service. */
@@ -24,6 +24,8 @@ export const HOLDER = 'restore';
 const ENDED_STATES = new Set(['created', 'exited', 'dead']);
 /** A node that has been given a task may still start it, until the node reports its end. */
 const TASK_ON_A_NODE = /^(assigned|accepted|preparing|ready|starting|running)$/;
+/** Swarm usually marks the tasks of a stopped service within milliseconds. */
+const MARK_SECONDS = 3;
 
 export function serviceUser({ id, name, value }: Definition, places: string[]): PlaceUser {
   const state: ServiceState = { service: textAt(value, 'ID') ?? '', name };
@@ -43,19 +45,33 @@ export async function holdServices(
     await stopService(managerOf(reached), service, label, signal);
   });
   for (const { service, name } of services) {
-    await waitUntil(() => haveEnded(reached, service, signal), `the tasks of service ${name}`, {
-      seconds,
-      signal,
-    });
+    await waitUntilEnded(reached, { service, name }, { seconds, signal });
     log.info(`Service ${name} is stopped.`);
   }
 }
+
+async function waitUntilEnded(
+  reached: ReachedEngines,
+  { service, name }: ServiceState,
+  { seconds, signal }: Limit,
+): Promise<void> {
+  const manager = managerOf(reached);
+  const isDone = () => haveEnded(reached, service, signal);
+  if (await poll(isDone, { seconds: Math.min(MARK_SECONDS, seconds), signal })) return;
+  // A task that a rolling update creates at the moment of the stop can be overlooked, and then runs on.
+  const tasks = await unlessNotFound(listTasks(manager, signal, service));
+  if (tasks?.some(isWanted)) await repeatStop(manager, service, signal);
+  await waitUntil(isDone, `the tasks of service ${name}`, { seconds, signal });
+}
+
+const isWanted = ({ DesiredState }: z.infer<typeof tasksSchema>[number]): boolean =>
+  DesiredState === 'running' || DesiredState === 'ready';
 
 /** Tasks on nodes that we do not reach count too, because they may share a volume over the network. */
 async function haveEnded(reached: ReachedEngines, service: string, signal: AbortSignal) {
   const manager = managerOf(reached);
   const tasks = (await unlessNotFound(listTasks(manager, signal, service))) ?? [];
-  if (tasks.some(({ DesiredState }) => /^(running|ready)$/.test(DesiredState ?? ''))) return false;
+  if (tasks.some(isWanted)) return false;
   const active = tasks.filter(({ Status }) => TASK_ON_A_NODE.test(Status?.State ?? ''));
   if (active.length > 0) {
     // A node that is down never reports the end of its tasks.
