@@ -39,7 +39,7 @@ export async function runProgram(
 ): Promise<ProgramResult> {
   const { env = process.env, cwd, input, timeoutMs, maxOutputMiB = 16 } = options;
   const { signal = new AbortController().signal } = options;
-  const { startProgram } = await import('./startProgram');
+  const { isMissingOnWindows, startProgram } = await import('./startProgram');
   throwIfCancelled(signal);
   return withLinkedSignal(signal, async (stop, controller) => {
     const running = startProgram(program, args, {
@@ -71,9 +71,9 @@ export async function runProgram(
     if (result.isMaxBuffer) return ended(`printed more than ${maxOutputMiB} MiB`);
     if (stop.aborted)
       return ended(`did not finish within ${counted((timeoutMs ?? 0) / 1000, 'second')}`);
-    return result.failed
-      ? ended(`ended with ${result.signal ?? `exit code ${exitCode ?? '?'}`}`)
-      : ended();
+    if (!result.failed) return ended();
+    if (isMissingOnWindows(program, { env, cwd })) return notStarted('ENOENT');
+    return ended(`ended with ${result.signal ?? `exit code ${exitCode ?? '?'}`}`);
   });
 }
 

@@ -2,7 +2,9 @@
 import { accessSync, constants } from 'node:fs';
 import { dirname } from 'node:path';
 import { execa, type Options } from 'execa';
+import { whichCommandSync } from 'which-command';
 import { tryParse } from '../../core/util/catchErrors';
+import { defined } from '../../core/util/defined';
 
 /**
  * Starts a program without a shell, and with only the variables in `env`. On Windows it also runs batch files.
@@ -26,6 +28,16 @@ export function startProgram(program: string, args: readonly string[], options: 
       cleanup: false,
     }),
   );
+}
+
+/** On Windows, execa leaves a missing program to cmd.exe, which starts and then fails. Call this after a failure. */
+export function isMissingOnWindows(
+  program: string,
+  { env, cwd }: Pick<Options, 'env'> & { cwd: string | undefined },
+): boolean {
+  if (process.platform !== 'win32') return false;
+  const [, path] = Object.entries(env ?? {}).find(([name]) => /^path$/i.test(name)) ?? [];
+  return whichCommandSync(program, defined({ cwd, path })) === undefined;
 }
 
 /** execa enters the working folder again. That fails if it was deleted, or belongs to another user, as after `sudo -u`. */

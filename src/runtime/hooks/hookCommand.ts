@@ -41,7 +41,7 @@ export async function runHookCommand(
   const [program = '', ...args] = hook.command;
   const name = basename(program);
   if (isWindows) await assertRunnable(resolve(hook.folder, program));
-  const { startProgram } = await import('../../host/programs/startProgram');
+  const { isMissingOnWindows, startProgram } = await import('../../host/programs/startProgram');
   throwIfCancelled(signal);
   const notStarted = (code = 'unknown') =>
     agentErrors.hookNotStarted({ message: `The hook "${name}" could not be started (${code}).` });
@@ -76,6 +76,7 @@ export async function runHookCommand(
     throw agentErrors.hookTimeout({ message });
   }
   if (result.exitCode === 0) return;
+  if (isMissingOnWindows(program, { env: hook.env, cwd: hook.folder })) throw notStarted('ENOENT');
   const how = result.signal ? `by ${result.signal}` : `with exit code ${result.exitCode ?? '?'}`;
   throw agentErrors.hookFailed({ message: `The hook "${name}" ended ${how}.` });
 }

@@ -31,9 +31,10 @@ describe('running a program', function () {
     assert.equal(endless.failure, 'printed more than 1 MiB');
     const invalid = await runProgram(process.execPath, ['hunter22\0']);
     assert.equal(invalid.failure, 'could not be started (EINVAL)');
-    requireUnixFeature('the exit code of cmd.exe');
-    const missing = await runProgram('./no-such-program', ['hunter22'], { input: 'in' });
-    assert.equal(missing.failure, 'could not be started (ENOENT)');
+    for (const program of ['./no-such-program', 'no-such-program']) {
+      const missing = await runProgram(program, ['hunter22'], { input: 'in' });
+      assert.equal(missing.failure, 'could not be started (ENOENT)');
+    }
   });
 
   it('can be cancelled', async () => {

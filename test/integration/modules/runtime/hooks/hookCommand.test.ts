@@ -101,7 +101,6 @@ describe('a hook that is a command', function () {
   });
 
   it('names a missing program, but never its arguments', async () => {
-    requireUnixFeature('the exit code of cmd.exe');
     const { failure } = await run('', { command: ['./no-such-hook', 'token=geheim'] });
     assert.equal(failure?.code, 'agent.hookNotStarted');
     assert.match(failure.message, /"no-such-hook" .*ENOENT/);
