@@ -13,6 +13,7 @@ import type { DockerEngine } from '../engine/engine';
 import { statPath } from '../engine/pathStat';
 import { isHelperContainer } from '../helperContainers/helperContainers';
 import { isStandaloneContainer } from '../inventory/readContainers';
+import { isUnnamedVolume } from '../inventory/unnamedVolumes';
 import { isWithin } from '../../../core/util/posixPaths';
 import { mapConcurrently } from '../../../core/util/concurrent';
 
@@ -111,10 +112,10 @@ function idOf({ Labels, Names, Id }: ListedContainer, node: string): string {
   );
 }
 
-/** The IDs of the volumes and folders that a container can write to. */
+/** The IDs of the volumes and folders that a user has mounted for writing. Images declare volumes that may stay empty. */
 function placesOf({ Mounts }: ListedContainer, node: string): string[] {
   return (Mounts ?? [])
-    .filter(({ RW }) => RW !== false)
+    .filter(({ RW, Name }) => RW !== false && !isUnnamedVolume(Name ?? ''))
     .map(({ Name, Source }) =>
       Name ? definitionId('volume', Name, node) : `folder/${node}${Source ?? ''}`,
     );
