@@ -498,6 +498,14 @@ describe('backups on a platform, in the general commands', () => {
     assert.match(json.out, /"error": \{\s*"code": "core.unexpected"/);
   });
 
+  it('end the list with 4 if an environment could not be listed', async () => {
+    const listing = { backups: [ready], warnings: ['stage was not reached.'] };
+    const { out, err, code } = await run(['list'], both({ listing }));
+    assert.equal(code, 4);
+    assert.match(out, /aaaaaa1111/);
+    assert.match(err, /stage was not reached\./);
+  });
+
   it('are waited for only until a timeout', async () => {
     const waiting = new Promise<never>(() => undefined);
     const cli = {
