@@ -33,6 +33,8 @@ describe('The work on a Docker engine', () => {
 
   /** The commands in helpers during the last `count`. */
   let commands: string[];
+  /** The arguments of each restic that it has started on this machine. */
+  let localStarts: string[];
   /** How often it has looked at the newest files. There is a wait between two looks. */
   let looks: number;
 
@@ -54,22 +56,22 @@ describe('The work on a Docker engine', () => {
     const bodies = spy.calls.map((call) => JSON.stringify(call.arguments[1].body ?? ''));
     commands = bodies.filter((body) => body.includes('exec restic'));
     looks = bodies.filter((body) => body.includes('head_bytes')).length;
-    const local = processes.filter(
-      ({ spawnfile, spawnargs }) =>
-        basename(spawnfile) === 'restic' && !spawnargs.includes('version'),
-    );
+    localStarts = processes
+      .filter(({ spawnfile }) => basename(spawnfile) === 'restic')
+      .flatMap(({ spawnargs }) => (spawnargs.includes('version') ? [] : spawnargs.join(' ')));
     return {
       requests: requests.length,
       images: sent('/images/create'),
       helpers: sent('/containers/create'),
       runningHelpers: sent('/attach'),
-      resticStarts: local.length + commands.length,
+      resticStarts: localStarts.length + commands.length,
     };
   }
 
   /** @param expected `requests` is a limit, because a started program is polled for some time */
   async function assertCounts(expected: Counts, work: () => Promise<unknown>) {
     const found = await count(work);
+    if (found.resticStarts !== expected.resticStarts) console.log(localStarts, commands);
     assert.deepEqual({ ...found, requests: Math.max(found.requests, expected.requests) }, expected);
     assert.equal(await leftoverIds(site.engine), '');
   }
@@ -136,7 +138,7 @@ describe('The work on a Docker engine', () => {
     });
   });
 
-  it('is one helper for replacing a used volume, with its safety backup', async () => {
+  it('is one helper for replacing a used volume, with its safety backup @repeatable', async () => {
     await site.inVolume('data', 'echo changed later > rows');
     await site.engine.docker(
       'run',
