@@ -88,7 +88,9 @@ describe('The backup commands in the editor @repeatable', function () {
     assert.match(declined.dialogs.join(), /^Download 1 backup of "prod" .*\nA new backup folder/);
     assert.ok(!existsSync(join(backupFolder, 'prod')));
 
-    assert.deepEqual((await refill(true)).told, ['Downloaded 1 backup of prod. [Show Overview]']);
+    // The alert about the loss can arrive at any time before the download ends.
+    const results = (await refill(true)).told.filter((text) => !text.includes('backup vanished'));
+    assert.deepEqual(results, ['Downloaded 1 backup of prod. [Show Overview]']);
     const names = await readdir(join(backupFolder, 'prod'));
     assert.equal(names.filter((name) => name.endsWith('.snap')).length, 1);
     const rows = services.activities.getChildren();
